@@ -83,6 +83,12 @@ BARS = {
         Bar("ack_vs_released", "Acknowledging 50 rows, against the Python client", 4, "ms"),
         Bar("small_batch_vs_noop", "A micro-batch of 100 rows, against noop", 1.5, "ms"),
         Bar("many_tasks_vs_noop", "A micro-batch from 200 tasks, against noop", 1.6, "ms"),
+        Bar("exact_small_vs_direct", "A micro-batch of 100 rows, against atomic=off", 1.1, "ms"),
+        Bar(
+            "exact_large_vs_direct", "A micro-batch of 100,000 rows, against atomic=off", 1.1, "ms"
+        ),
+        Bar("exact_tasks_vs_direct", "A micro-batch from 200 tasks, against atomic=off", 1, "ms"),
+        Bar("exact_bulk_vs_direct", "A write of five million rows, against atomic=off", 1.7, "ms"),
         Bar("server_cpu_200_vs_2", "The server's CPU for 200 small tasks, against two", 2, CPU),
         Bar("server_cpu_32_vs_2", "The server's CPU for 32 large tasks, against two", 1.2, CPU),
         Bar("spark_cpu_vs_server", "Spark's CPU for those 32 tasks, against the server's", 2, CPU),

@@ -28,7 +28,9 @@ def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str, **mo
     frame.write.format(sink).mode("append").options(**options, **more).save()
 
 
-with_sink, with_java = partial(_save, "questdb-sf"), partial(_save, JAVA_CLIENT)
+with_defaults, with_java = partial(_save, "questdb-sf"), partial(_save, JAVA_CLIENT)
+with_sink = partial(with_defaults, atomic="off")
+"""Tasks write directly, as those of the other clients do. The server that only acknowledges allows nothing else."""
 
 
 def with_released(frame: Any, symbols: list[str], addr: str, table: str) -> None:

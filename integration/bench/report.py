@@ -21,6 +21,7 @@ Results = Mapping[str, Comparison]
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
 _JAVA, _PYTHON = "QuestDB's Java client", "QuestDB's Python client"
 _BY_HAND = "a job written by hand"
+_DIRECT = "the same with `atomic=off`"
 _TASKS = {
     "A batch write, until its rows are visible": {
         "database_vs_java": f"{_JAVA} in Spark",
@@ -44,6 +45,10 @@ _TASKS = {
     "The same with `exactly_once`": {"warm_once_vs_by_hand": _BY_HAND},
     "The example job, from startup until its view is current": {"view_job_vs_by_hand": _BY_HAND},
     "A job that aggregates in Spark, from startup": {"job_vs_by_hand": _BY_HAND},
+    "By default: a micro-batch of 100 rows": {"exact_small_vs_direct": _DIRECT},
+    "By default: a micro-batch of 100,000 rows": {"exact_large_vs_direct": _DIRECT},
+    "By default: a micro-batch of 2,000 rows from 200 tasks": {"exact_tasks_vs_direct": _DIRECT},
+    "By default: a batch write of five million rows": {"exact_bulk_vs_direct": _DIRECT},
     "A stream with `exactly_once`": {"once_vs_keys": "a stream with keys of its own"},
     "Catching up after an outage": {"catch_up_vs_batch": "one batch write of those rows"},
     "A micro-batch of 100 rows": {"small_batch_vs_noop": "a sink that discards them"},
@@ -72,7 +77,7 @@ _TASKS = {
 }
 """What the page for users shows, and the alternatives of each."""
 _HEADLINES = {
-    "Batch write, until visible": {
+    "Batch write with `atomic=off`, until visible": {
         "database_vs_java": f"{_JAVA} in Spark",
         "database_vs_released": f"{_PYTHON} in Spark",
         "database_vs_jdbc": "Spark's JDBC sink",
@@ -156,9 +161,16 @@ def _number(figure: str) -> float:
 
 
 def for_users(rows: Mapping[str, Row]) -> str:
-    """Returns one figure for each task, beside that of its closest alternative, and what a million rows cost."""
+    """Returns the figures of all tasks, and what a million rows cost."""
+    return f"{by_task(rows)}\n\n{_costs(rows)}"
+
+
+def by_task(rows: Mapping[str, Row]) -> str:
+    """Returns one figure for each task that was measured, beside that of its closest alternative."""
     lines = []
     for task, rivals in _TASKS.items():
+        if not rivals.keys() <= rows.keys():
+            continue
         key = min(rivals, key=partial(_gain, rows))
         row, gain = rows[key], _gain(rows, key)
         verdict = f"{gain:.1f} times as fast" if gain > 1 else f"**{1 / gain:.1f} times as slow**"
@@ -166,7 +178,7 @@ def for_users(rows: Mapping[str, Row]) -> str:
             verdict = "about as fast"
         lines.append((task, row.ours, rivals[key], row.theirs, verdict))
     head = ("task", "questdb-sf", "compared with", "its figure", "questdb-sf is")
-    return f"{_markdown(head, lines)}\n\n{_costs(rows)}"
+    return _markdown(head, lines)
 
 
 def _costs(rows: Mapping[str, Row]) -> str:

@@ -19,6 +19,7 @@ from pathlib import Path
 from integration.bench import (
     backlog,
     batches,
+    exact,
     jfr,
     jmh,
     job,
@@ -59,6 +60,8 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.rerun: ("replace_keys_vs_append", "replace_local_vs_append"),
     merges.merge: ("merge_vs_delta", "merge_million_vs_delta"),
     streams.small_batch: ("small_batch_vs_noop",),
+    exact.micro_batches: exact.STREAM_KEYS,
+    exact.bulk: ("exact_bulk_vs_direct",),
     streams.once: ("once_vs_keys",),
     tasks.small: ("server_cpu_200_vs_2", "many_tasks_vs_noop"),
     tasks.large: ("server_cpu_32_vs_2", "spark_cpu_vs_server", "kafka_shape_vs_java"),
@@ -179,6 +182,7 @@ def main() -> None:
     (OUT / "rounds.json").write_text(rounds + "\n", encoding="utf-8")
     if chosen.write:
         write(results, setting)
+    print(f"\n{report.by_task(rows)}", file=sys.stderr)
     print(f"\n{report.table(rows)}\n\n{setting}\nThe picture is {OUT / 'bench.svg'}.")
     values = {key: found.value for key, found in results.items()}
     missed = [key for key, value in values.items() if not BARS[key].met(value)]

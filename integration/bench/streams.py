@@ -18,6 +18,7 @@ from integration.bench.source import Source
 from tests.harness.spark import await_acknowledged, end_writes, last_progress
 
 _SMALL_ROWS = 100
+_DIRECT = {"atomic": "off"}
 
 
 class Stream:
@@ -89,7 +90,7 @@ def _store_against_ack(rig: Rig, symbols: int) -> Comparison:
     print(f"  {symbols:,} symbols", file=sys.stderr)
     data = rig.trades(rig.effort.rows, symbols)
     contenders = {}
-    for mode, options in (("store", {"sf_dir": str(rig.work / "slots")}), ("ack", {})):
+    for mode, options in (("store", {"sf_dir": str(rig.work / "slots")}), ("ack", _DIRECT)):
         table = rig.unique(mode)
         stream = _sink(rig, data, rig.ack_server.addr, table, commit_on=mode, **options)
         contenders[mode] = partial(_delivered, rig, stream, table, data)
@@ -119,7 +120,7 @@ def small_batch(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         return Sample(_SMALL_ROWS, stream.run(next_rows())["durationMs"]["addBatch"] / 1000)
 
     like, table = next_rows(), rig.new_table("small")
-    sink = _sink(rig, like, rig.database.addr, table)
+    sink = _sink(rig, like, rig.database.addr, table, **_DIRECT)
     contenders = {
         "sink": partial(add_batch, sink),
         "noop": partial(add_batch, Stream(rig, like, "noop")),

@@ -79,6 +79,10 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "read_vs_jdbc",
         "small_batch_vs_noop",
         "many_tasks_vs_noop",
+        "exact_small_vs_direct",
+        "exact_large_vs_direct",
+        "exact_tasks_vs_direct",
+        "exact_bulk_vs_direct",
         "server_cpu_32_vs_2",
         "group_vs_query",
         "replace_100_vs_10",
@@ -87,7 +91,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 15
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 19
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:

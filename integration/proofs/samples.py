@@ -45,7 +45,7 @@ SAMPLES = {
     "fit": Sample("--cases 30 --seed 1", "ways"),
     "combinations": Sample("--jobs 4 --seed 1", "jobs"),
     "plans": Sample("--only _00 --seed 1", "queries"),
-    "appends": Sample("--only '4.3-local retry_|3.5-cluster lost_executor_save'", "cells"),
+    "appends": Sample("--only '4.3-local retry_|3.5-cluster lost_executor_save_staged'", "cells"),
     "reads": Sample(
         "--spark 3.5 --parts parquet,tpch,tpcds,sql_tests,names --queries q42,inner-join,version"
         " --cases 20 --seed 1",

@@ -40,6 +40,7 @@ def statements_per_batch(work: Path, zone: str) -> tuple[float, Counter[str]]:
             "value AS id", "value / 8 AS value", "current_timestamp() AS ts"
         )
         options = {"addr": gateway.addr, "table": "live", "timestamp": "ts", "create_table": "on"}
+        options["atomic"] = "off"  # Each executor then sends its rows, and checks the table.
         query = write_stream(rows, work / "checkpoint", options, processingTime="1 second")
 
         def reach(batches: int) -> tuple[int, int]:

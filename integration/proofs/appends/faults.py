@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from integration.proofs.appends import cells, rows
-from integration.proofs.appends.lossy import ACKNOWLEDGEMENTS, FRAMES
+from integration.proofs.appends.commits import CommitRelay
+from integration.proofs.appends.lossy import ACKNOWLEDGEMENTS, FRAMES, NOTHING
 from integration.proofs.appends.trial import Trial
 from integration.proofs.appends.tripwire import Tripwire
 from tests.harness.remote import executors_in
@@ -45,12 +46,35 @@ def lost_connection(trial: Trial) -> None:
     relay = trial.relay()
     relay.loses = ACKNOWLEDGEMENTS
     trial.start()
-    trial.expect("unacknowledged rows are stored", lambda: relay.victim_bytes and trial.wide_rows())
+    trial.expect("unacknowledged rows are sent", lambda: relay.victim_bytes)
+    if trial.cell.path == cells.DIRECT:
+        trial.expect("they are stored", trial.wide_rows)
     relay.cut()
     trial.tried = True
     trial.finish()
     if trial.cell.way in cells.BATCH_WAYS:  # Only these share their pooled writers.
         trial.follow()
+
+
+def lost_answer(trial: Trial) -> None:
+    relay = _start_until_commit(trial)
+    relay.deliver()
+    trial.copy_rows()
+    relay.cut_client()
+    trial.finish()
+
+
+def lost_commit(trial: Trial) -> None:
+    relay = _start_until_commit(trial)
+    relay.cut_server()
+    _finish_without_commit(trial, relay)
+
+
+def delayed_commit(trial: Trial) -> None:
+    """The first commit reaches the server after the write has ended."""
+    relay = _start_until_commit(trial)
+    _finish_without_commit(trial, relay)
+    relay.deliver()
 
 
 def cancel_in_outage(trial: Trial) -> None:
@@ -136,6 +160,9 @@ def of(name: str, trials: int) -> Fault:
         cells.EARLY_RETRY: early_retry,
         cells.RETRY: retry,
         cells.LOST_CONNECTION: lost_connection,
+        cells.LOST_ANSWER: lost_answer,
+        cells.LOST_COMMIT: lost_commit,
+        cells.DELAYED_COMMIT: delayed_commit,
         cells.CANCEL_IN_OUTAGE: cancel_in_outage,
         cells.CANCEL_MIDWAY: cancel_midway,
         cells.SPECULATION: speculation,
@@ -144,9 +171,36 @@ def of(name: str, trials: int) -> Fault:
 
 
 def _start_until_midway(trial: Trial) -> Tripwire:
+    relay = trial.relay() if trial.cell.path == cells.STAGED else None
+    if relay:
+        relay.loses = NOTHING
     wire = trial.start_until(rows.AFTER_A_FRAME)
-    trial.expect("rows of that task are stored", trial.wide_rows)
+    if trial.cell.path == cells.DIRECT:
+        trial.expect("rows of that task are stored", trial.wide_rows)
+        return wire
+    if relay:
+        trial.expect("rows of that task are sent", lambda: relay.victim_bytes)
+    trial.copy_rows()
     return wire
+
+
+def _start_until_commit(trial: Trial) -> CommitRelay:
+    relay = trial.commit_relay()
+    relay.catch()
+    trial.start()
+    trial.expect("the commit", relay.has_caught)
+    trial.tried = True
+    return relay
+
+
+def _finish_without_commit(trial: Trial, relay: CommitRelay) -> None:
+    if trial.cell.path == cells.STAGED:
+        # A whole copy at this moment would pass for the INSERT.
+        trial.copy_rows(below=rows.WIDE[len(rows.WIDE) // 2])
+    else:
+        trial.copy_rows()
+    relay.cut_client()
+    trial.finish()
 
 
 def _finish_with_second_attempt(trial: Trial, wire: Tripwire) -> None:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from tests.harness.database import QuestDb
 from tests.harness.relay import Relay, hang_up, in_background
 
-FRAMES, ACKNOWLEDGEMENTS = "frames", "acknowledgements"
+FRAMES, ACKNOWLEDGEMENTS, NOTHING = "frames", "acknowledgements", "nothing"
 _LARGE_BYTES = 64 << 10
 """More than all small tasks send together, and less than any full frame."""
 

@@ -1,22 +1,29 @@
-"""Appends with default options through faults, and compares with Spark's own Parquet output, in New York's time zone.
+"""Appends through faults, and compares with Spark's own Parquet output, in New York's time zone.
 
-The ways are save, insert (SQL), saveAsTable, writeTo, stream, toTable, foreachBatch and Sender. The faults are:
+The ways are save, insert (SQL), saveAsTable, writeTo, stream, toTable, foreachBatch and Sender. A cell's name ends with
+its path. ``held`` and ``staged`` have default options and no keys, and another writer inserts identical rows before and
+during the write. ``direct`` has ``atomic=off``, and ``keys`` a table with deduplication keys. The faults are:
 
   none              nothing fails
   early_retry       a task fails before it has sent a row
-  retry             a task fails after some of its rows are stored
-  lost_connection   the server has stored frames, and their acknowledgement is lost
+  retry             a task fails midway; unless it holds its rows, it has sent some
+  lost_connection   frames were sent, and their acknowledgement is lost
   cancel_in_outage  a write is cancelled while its task waits for the server, and then runs again
-  cancel_midway     a write is cancelled after some rows are stored, and then runs again
-  lost_executor     an executor is killed after some rows of its task are stored
-  speculation       a task hangs after some of its rows are stored, and its copy wins
+  cancel_midway     a write is cancelled midway, and then runs again
+  lost_answer       the server has committed the write, and its answer is lost
+  lost_commit       the commit never reaches the server
+  delayed_commit    the commit reaches the server after the driver has sent the rows again
+  lost_executor     an executor is killed midway through its task
+  speculation       a task hangs midway, and its copy wins
   lost_shuffle      an executor is killed in a micro-batch that the sink has shuffled to two writers
 
-A cell is ``wrong`` if a row is missing or altered, if the bounds in its warnings do not cover its duplicates, or if a
-counter differs from the warnings. Without a repeated row, or with deduplication keys, it must be exact and not warn.
-A cancelled task must end, and its rows must not arrive later. A cell is ``untried`` if its fault did not happen.
+A cell is ``wrong`` if a row is missing or altered, or if a counter differs from the warnings. Only a direct cell that
+repeats rows may have duplicates, which the bounds in its warnings must cover. All others must be exact and not warn.
+A cancelled task must end, and its rows must not arrive later. A write that fails with ``OUTCOME_UNKNOWN`` is wrong too,
+and is counted. A cell is ``untried`` if its fault did not happen.
 
-The last three faults run on a standalone cluster, and the others in local mode, each on Spark 4.3 and 3.5.
+The last six faults, and the retries with default options, run on a standalone cluster. It has two executors, except for
+``lost_executor``. The others run in local mode. Each runs on Spark 4.3 and 3.5.
 """
 
 from __future__ import annotations
@@ -26,10 +33,11 @@ import os
 import re
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, partial
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -51,7 +59,7 @@ from tests.harness.standalone import Standalone
 from tests.harness.waiting import eventually
 
 AT_ONCE = 8
-"""The cells of one fault. Each may keep a core waiting."""
+"""The cells of one fault and path. Each may keep a core waiting."""
 _WARNING_SECONDS = 20
 """The warning of a cancelled write comes after its tasks have ended."""
 _BUNDLE = "questdb-sf-bundle"
@@ -77,7 +85,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--only",
         default="",
-        help="a pattern for a cell's part and name, such as 3.5-cluster or '4.3-local retry_save'",
+        help="a pattern for a cell's part and name, such as 3.5-cluster or '4.3-local retry_save_direct'",
     )
     parser.add_argument(
         "--jar",
@@ -99,7 +107,7 @@ def selected(part: str, pattern: str) -> list[Cell]:
 
 
 def prove(run: Run) -> None:
-    run.verdict.none_of("wrong", "untried")
+    run.verdict.none_of("wrong", "untried", "outcome_unknown")
     run.verdict.at_least({"cells": 1})
     in_new_york()
     environment = os.environ | (_other_release(run) if run.options.jar else {})
@@ -146,7 +154,7 @@ def prove_part(run: Run) -> None:
     def log() -> str:
         return "".join(one.read_text("utf-8", "replace") for one in logs if one.exists())
 
-    second_host = cache(partial(_add_host, cluster, spark))
+    second_host = cache(partial(_add_host, cluster, spark)) if cluster else lambda: None
     setup = Setup(spark, server, run.work, log)
     play(setup, selected(part, run.options.only), run.verdict, second_host)
 
@@ -158,6 +166,18 @@ def _add_host(cluster: Standalone, spark: Any) -> None:
     eventually("two executors", lambda: backend.getExecutorIds().size() == 2)
 
 
+@contextmanager
+def _small_results(spark: Any) -> Iterator[None]:
+    """Each write looks the setting up when it begins, so a running application can change it."""
+    key, live = "spark.driver.maxResultSize", spark.sparkContext._jsc.sc().conf()
+    before = live.get(key, "1g")
+    live.set(key, rows.MAX_RESULT_SIZE)
+    try:
+        yield
+    finally:
+        live.set(key, before)
+
+
 def play(
     setup: Setup,
     chosen: Sequence[Cell],
@@ -167,20 +187,25 @@ def play(
     """Runs the cells of each fault side by side, and judges all of them at the end."""
     session = new_session(setup.spark, setup.server.addr)
     source = cache(lambda make: make(session, setup.work))
+    load = cache(partial(rows.load, session, setup.server))
     with ExitStack() as stack:
+        stack.enter_context(_small_results(setup.spark))
         stack.enter_context(on_event(setup.spark, setup.events.append, queue=10_000))
         trials: list[Trial] = []
-        for name in (*cells.LOCAL_FAULTS, *cells.CLUSTER_FAULTS):
-            if group := [cell for cell in chosen if cell.fault == name]:
+        for name, path in product(cells.FAULTS, cells.PATHS):
+            if group := [cell for cell in chosen if (cell.fault, cell.path) == (name, path)]:
                 began = time.monotonic()
-                if name in (cells.SPECULATION, cells.LOST_SHUFFLE):
+                if name != cells.LOST_EXECUTOR:
                     second_host()
-                data = source(rows.spread if name == cells.LOST_SHUFFLE else rows.plain)
+                usual = rows.narrow if path == cells.HELD else rows.plain
+                data = source(rows.spread if name == cells.LOST_SHUFFLE else usual)
+                if path != cells.DIRECT:
+                    load(data)
                 new = [stack.enter_context(Trial(setup, cell, data)) for cell in group]
                 with ThreadPoolExecutor(AT_ONCE) as pool:
                     list(pool.map(partial(_attempt, faults.of(name, len(new))), new))
                 trials += new
-                say(f"{name} took {time.monotonic() - began:.0f} s")
+                say(f"{name}, {path} took {time.monotonic() - began:.0f} s")
         _judge(setup, trials, verdict)
 
 
@@ -189,6 +214,7 @@ def _attempt(fault: faults.Fault, trial: Trial) -> None:
     try:
         fault(trial)
     except Exception as error:
+        trial.is_in_doubt = "OUTCOME_UNKNOWN" in str(error)
         trial.failures.append(f"{type(error).__name__}: {short(str(error))}")
 
 
@@ -215,6 +241,7 @@ def _judge(setup: Setup, trials: Sequence[Trial], verdict: Verdict) -> None:
                 "cells": 1,
                 "wrong": int(word == "WRONG"),
                 "untried": int(word == "UNTRIED"),
+                "outcome_unknown": int(trial.is_in_doubt),
                 "duplicates": duplicates,
                 "bound": bound,
             }

@@ -16,6 +16,9 @@ from tests.harness.database import QuestDb
 WIDE = range(20, 1620)
 """The ids of the task that meets the fault. Its rows are wide, so that few of them fill a default frame."""
 NOTE_BYTES = 1024
+NARROW_NOTE_BYTES = 32
+MAX_RESULT_SIZE = "2m"
+"""The driver holds half of this. A task's share then has room for the narrow rows, and not for a frame of wide ones."""
 AFTER_A_FRAME = WIDE[1400]
 BEFORE_A_FRAME = WIDE[10]
 
@@ -25,8 +28,8 @@ _COLUMNS = (
     "id",
     "IF(id % 7 = 0, NULL, id / 8) AS price",
     "IF(id % 5 = 0, NULL, concat('Zürich ', id % 11)) AS city",
-    f"IF(id BETWEEN {WIDE[0]} AND {WIDE[-1]}, repeat(md5(string(id)), {NOTE_BYTES // 32}), '') AS note",
 )
+_NOTE = f"IF(id BETWEEN {WIDE[0]} AND {WIDE[-1]}, repeat(md5(string(id)), {{}}), '') AS note"
 
 
 class Rows:
@@ -37,8 +40,15 @@ class Rows:
     """
 
     def __init__(
-        self, spark: Any, work: Path, files: Sequence[range], per_batch: int, tasks: int = 0
+        self,
+        spark: Any,
+        work: Path,
+        files: Sequence[range],
+        per_batch: int,
+        tasks: int = 0,
+        note_bytes: int = NOTE_BYTES,
     ) -> None:
+        self.name, self._note = work.name, _NOTE.format(note_bytes // 32)
         self._source, self._per_batch, self._tasks = work / "ids", per_batch, tasks
         self._source.mkdir(parents=True)
         for number, ids in enumerate(files):
@@ -59,14 +69,22 @@ class Rows:
 
     def _computed(self, reader: Any, condition: str) -> Any:
         ids = reader.text(str(self._source)).selectExpr("bigint(value) AS id").where(condition)
-        return (ids.repartition(self._tasks, "id") if self._tasks else ids).selectExpr(*_COLUMNS)
+        spread = ids.repartition(self._tasks, "id") if self._tasks else ids
+        return spread.selectExpr(*_COLUMNS, self._note)
+
+
+_END = WIDE.stop
+_PLAIN = (range(10), range(10, 20), WIDE, range(_END, _END + 10), range(_END + 10, _END + 20))
 
 
 def plain(spark: Any, work: Path) -> Rows:
     """As a stream, they are three micro-batches, and the second has the wide rows."""
-    end = WIDE.stop
-    files = (range(10), range(10, 20), WIDE, range(end, end + 10), range(end + 10, end + 20))
-    return Rows(spark, work / "plain", files, per_batch=2)
+    return Rows(spark, work / "plain", _PLAIN, per_batch=2)
+
+
+def narrow(spark: Any, work: Path) -> Rows:
+    """The same with short notes, so that the driver holds them."""
+    return Rows(spark, work / "narrow", _PLAIN, per_batch=2, note_bytes=NARROW_NOTE_BYTES)
 
 
 _SPREAD = [range(first, first + 11_000) for first in range(2000, 90_000, 11_000)]
@@ -83,6 +101,22 @@ def create_table(server: QuestDb, table: str, keys: bool = False) -> None:
         f"CREATE TABLE {table} (ts TIMESTAMP, id LONG, price DOUBLE, city VARCHAR, note VARCHAR)"
         " TIMESTAMP(ts) PARTITION BY DAY WAL" + " DEDUP UPSERT KEYS(ts, id)" * keys
     )
+
+
+def load(spark: Any, server: QuestDb, source: Rows) -> None:
+    """Stores the rows in a table of their name, from which another writer copies them."""
+    create_table(server, source.name)
+    writer = source.batch(spark).write.format("questdb-sf").mode("append")
+    writer.save(source.name, addr=server.addr, timestamp="ts", atomic="off")
+    server.await_applied(source.name)
+
+
+def was_staged(server: QuestDb, table: str, is_stream: bool) -> bool:
+    """A stream marks its staged micro-batches. A batch write leaves a marker only if it is held."""
+    markers = "questdb_sf_commits"
+    server.await_applied(markers)
+    details = server.sql(f"SELECT detail FROM {markers} WHERE table_name = '{table}'")
+    return any(one.startswith("staged ") for (one,) in details) if is_stream else not details
 
 
 def stored(server: QuestDb, table: str) -> Counter[tuple[Any, ...]]:

@@ -2,21 +2,33 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from integration.proofs.appends import judge, rows
-from integration.proofs.appends.cells import BATCH_WAYS, CANCEL_IN_OUTAGE, SENDER, Cell
+from integration.proofs.appends.cells import (
+    BATCH_WAYS,
+    CANCEL_IN_OUTAGE,
+    DIRECT,
+    SENDER,
+    STAGED,
+    Cell,
+)
+from integration.proofs.appends.commits import CommitRelay
 from integration.proofs.appends.lossy import LossyRelay
 from integration.proofs.appends.tripwire import Tripwire
 from integration.proofs.appends.ways import COUNTER, Append
 from questdb_sf.spark import SinkEvent
 from tests.harness.database import QuestDb
+from tests.harness.relay import Relay
 from tests.harness.reports import short
 from tests.harness.waiting import eventually
+
+R = TypeVar("R", bound=Relay)
 
 
 @dataclass(frozen=True)
@@ -38,6 +50,8 @@ class Trial(ExitStack):
         self.setup, self.cell, self._source = setup, cell, source
         self.tried = False
         """Whether the fault has happened."""
+        self.is_in_doubt = False
+        """Whether a run has failed with ``OUTCOME_UNKNOWN``."""
         self.failures: list[str] = []
         self.difference = judge.Difference()
         self.followers: list[str] = []
@@ -45,12 +59,27 @@ class Trial(ExitStack):
         self._addr, self._condition = setup.server.addr, "true"
         self._counted: dict[str, int] = {}
         self.append: Append
+        self._expected = Counter(source.expected)
         rows.create_table(setup.server, cell.name, cell.keys)
+        if cell.path != DIRECT:
+            self.copy_rows()
+
+    def copy_rows(self, below: int = 2**62) -> None:
+        """Another writer inserts rows that are identical to those of the append, up to an id."""
+        self.setup.server.sql(
+            f"INSERT INTO {self.cell.name} SELECT * FROM {self._source.name} WHERE id < {below}"
+        )
+        self._expected.update(row for row in self._source.expected if row[1] < below)
 
     def relay(self) -> LossyRelay:
         """Puts a relay before the server. Cells without one share an address, and so their pooled writers."""
-        relay = self.enter_context(LossyRelay(self.setup.server))
-        relay.open()
+        return self._through(LossyRelay(self.setup.server))
+
+    def commit_relay(self) -> CommitRelay:
+        return self._through(CommitRelay(self.setup.server, self.cell.path == STAGED))
+
+    def _through(self, relay: R) -> R:
+        self.enter_context(relay).open()
         self._addr = relay.addr
         return relay
 
@@ -92,13 +121,17 @@ class Trial(ExitStack):
 
     def _append(self, table: str) -> Append:
         spark, work = self.setup.spark, self.setup.work
-        return Append(spark, self.cell.way, self._source, self._addr, table, work, self._condition)
+        return Append(spark, self.cell, self._source, self._addr, table, work, self._condition)
 
     def compare(self) -> None:
-        stored = rows.stored(self.setup.server, self.cell.name)
-        self.difference = judge.difference(self._source.expected, stored)
+        server, cell = self.setup.server, self.cell
+        self.difference = judge.difference(self._expected, rows.stored(server, cell.name))
+        if cell.path != DIRECT:
+            was_staged = rows.was_staged(server, cell.name, cell.way not in BATCH_WAYS)
+            if was_staged != (cell.path == STAGED) and not self.failures:
+                self.failures.append(f"the write was not {cell.path}")
         # No wide row reached the server before that outage, so only the second run may store them.
-        if self.cell.fault == CANCEL_IN_OUTAGE and self.wide_rows() > len(rows.WIDE):
+        elif cell.fault == CANCEL_IN_OUTAGE and self.wide_rows() > len(rows.WIDE):
             self.failures.append("rows of the cancelled task arrived later")
 
     def warnings(self, log: list[str]) -> list[str]:

@@ -1,4 +1,4 @@
-"""One run of an append, in each way, as a user who keeps the defaults would write it."""
+"""One run of an append, in each way, as a user would write it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from concurrent.futures import Future
 from pathlib import Path
 from typing import Any
 
-from integration.proofs.appends.cells import BATCH_WAYS, SENDER
+from integration.proofs.appends.cells import BATCH_WAYS, SENDER, Cell
 from integration.proofs.appends.rows import Rows
 from integration.proofs.runner import NEW_YORK
 from questdb_sf.sender import Sender
@@ -45,10 +45,13 @@ class Append:
     """
 
     def __init__(
-        self, spark: Any, way: str, rows: Rows, addr: str, table: str, work: Path, condition: str
+        self, spark: Any, cell: Cell, rows: Rows, addr: str, table: str, work: Path, condition: str
     ) -> None:
         self._spark, self._context = new_session(spark, addr), spark.sparkContext
-        self._way, self._rows, self._condition = way, rows, condition
+        for key, value in cell.options.items():
+            self._spark.conf.set(f"spark.sql.catalog.questdb.{key}", value)
+        self._options = {"addr": addr, "timestamp": "ts", **cell.options}
+        self._way, self._rows, self._condition = cell.way, rows, condition
         self._addr, self._table, self._checkpoint = addr, table, work / table
         self._query: Any = None
         self._sender: Sender | None = None
@@ -113,7 +116,7 @@ class Append:
 
     def _save(self, rows: Any) -> None:
         writer = rows.write.format("questdb-sf").mode("append")
-        writer.save(self._table, addr=self._addr, timestamp="ts")
+        writer.save(self._table, **self._options)
 
     def _save_micro_batch(self, rows: Any, _: int) -> None:
         self._context.setInterruptOnCancel(False)
@@ -124,7 +127,7 @@ class Append:
         writer.trigger(availableNow=True).option("checkpointLocation", str(self._checkpoint))
         if self._way == "stream":
             writer.format("questdb-sf")
-            self._query = writer.start(self._table, addr=self._addr, timestamp="ts")
+            self._query = writer.start(self._table, **self._options)
         elif self._way == "toTable":
             self._query = writer.toTable(f"questdb.{self._table}")
         else:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 import struct
 from collections.abc import Callable
 from typing import Any
@@ -29,7 +30,10 @@ from tests.harness.releases import Release
 
 _PI, _ROUNDED_PI = struct.pack("<d", math.pi), struct.pack("<d", 3.14159265358979)
 _NANOS = 1_709_510_400_123_456_789
+_FLAGS, _DEFERRED = 5, 0x01
 _TABLE_COUNT = slice(6, 8)
+_MIDDLE_ROW = rb"(?s)sf_verify_\w{8}_\d\d_c.*" + re.escape(struct.pack("<q", 1_709_510_401_000_000))
+"""The frame that a trial sends to the second of three tables, for a commit that must be rejected."""
 
 
 def _long(value: int) -> bytes:
@@ -39,6 +43,17 @@ def _long(value: int) -> bytes:
 def _without_tables(message: bytes) -> bytes:
     """Keeps the header of a frame, and an empty section of symbols."""
     return message[: _TABLE_COUNT.start] + struct.pack("<HIBB", 0, 2, 0, 0)
+
+
+def _committing(pattern: bytes) -> Alteration:
+    """The server commits a frame with this pattern, even if it is deferred."""
+
+    def request(message: bytes) -> bytes:
+        if not re.search(pattern, message):
+            return message
+        return message[:_FLAGS] + bytes([message[_FLAGS] & ~_DEFERRED]) + message[_FLAGS + 1 :]
+
+    return Alteration(request=request)
 
 
 def _next_transaction(reply: bytes) -> bytes:
@@ -75,6 +90,7 @@ FAULTS = {
     "renamed query_id": ("recovery", renamed("query_activity", "query_id")),
     "renamed wal_tx_count": ("recorded-types", renamed("tables", "wal_tx_count")),
     "renamed setting": ("limits", restated("connection.limit", "gone")),
+    "renamed row limit": ("limits", restated("uncommitted.rows", "gone")),
     "renamed unit of a TTL": ("ttl", answered("/5/WEEK/", "/5/WK/")),
     "missing current_data_id": ("audit", restated("current_data_id", "gone")),
     "missing read connection": ("long-statements", refused("/read/v1", 404, "Not Found")),
@@ -123,6 +139,15 @@ FAULTS = {
         restated(r"^SELECT ts, k, v FROM \w+$", r"\g<0> WHERE v != 500"),
     ),
     "an OK names the wrong transaction": ("acknowledgements", Alteration(reply=_next_transaction)),
+    "a new column commits deferred rows": ("rollback", _committing(b"added")),
+    "a table is committed before its turn": ("commit-order", _committing(_MIDDLE_ROW)),
+    "a rename rejects no commit": (
+        "fencing",
+        combined(
+            restated("^CREATE TABLE (?!IF)", "CREATE TABLE IF NOT EXISTS "), ignored("RENAME TABLE")
+        ),
+    ),
+    "a rejected commit stores rows": ("fencing", _committing(_MIDDLE_ROW)),
     "a read does not wait for the WAL": (
         "pending-changes",
         restated("WHERE writerTxn<sequencerTxn", "WHERE false"),
@@ -164,6 +189,7 @@ DENIALS = {
     "SHOW PARAMETERS": "limits",
     "SHOW CREATE TABLE": "overwrite",
     "CREATE TABLE": "writes",
+    "RENAME TABLE": "fencing",
     "DROP PARTITION": "delete",
     "REFRESH MATERIALIZED VIEW": "materialized-views",
     "questdb_sf_types WHERE": "recorded-types",

@@ -121,5 +121,6 @@ def sink_options(addr: str, work: Path, commit_on: str) -> dict[str, dict[str, A
         options |= {"sf_dir": str(work / "slots"), "sf_min_free_bytes": "64m"}
     return {
         KEYED: {**options, "table": KEYED, "dedup_keys": "ts,id"},
-        PLAIN: {**options, "table": PLAIN},
+        # The scenarios strike while a task's frames are in flight.
+        PLAIN: {**options, "table": PLAIN, "atomic": "off"},
     }

@@ -1,4 +1,4 @@
-"""Three streams with default options into tables without keys, and what became of their rows."""
+"""Three streams into tables without keys, and what became of their rows."""
 
 from __future__ import annotations
 
@@ -40,6 +40,8 @@ def _start(spark: Any, server: ServerProcess, table: str, tasks: int) -> Any:
     options = {"addr": server.addr, "table": table, "timestamp": "ts", "create_table": "on"}
     if MODES[table] == "store":
         options |= {"commit_on": "store", "sf_dir": str(work / "slots")}
+    if table == "second":  # The first has default options, so only its driver sends.
+        options["atomic"] = "off"
     source = spark.readStream.format("rate-micro-batch")
     return (
         source.options(rowsPerBatch=ROWS, numPartitions=tasks)

@@ -9,7 +9,12 @@ from functools import cached_property
 from typing import Any
 
 from integration.proofs.far import flushes, times
-from integration.proofs.far.statements import MOST_FOR_BATCH, MOST_FOR_SMALL, Statements
+from integration.proofs.far.statements import (
+    MOST_FOR_BATCH,
+    MOST_FOR_EXACT,
+    MOST_FOR_SMALL,
+    Statements,
+)
 from integration.proofs.ledger import Ledger
 from integration.proofs.runner import NEW_YORK, Run, in_new_york
 from tests.harness import class_archives, servers
@@ -66,6 +71,9 @@ class Parts:
                 _, median, _ = small()
                 self._judge_requests(small.__name__, median, MOST_FOR_SMALL)
                 end_writes(self._spark)
+            _, median, _ = statements.small_exact_write()
+            self._judge_requests("small_exact_write", median, MOST_FOR_EXACT)
+            end_writes(self._spark)
             made = statements.batch(self._tables)
             self._judge_requests(f"batch_{len(self._tables)}_tables", made, MOST_FOR_BATCH)
             end_writes(self._spark)

@@ -12,7 +12,10 @@ from integration.proofs.workload import EXPRESSIONS
 from tests.harness.gateway import Gateway
 
 MOST_FOR_SMALL, MOST_FOR_BATCH = 5, 25
-"""The requests that a statement on one table may make, and a batch to any number of tables."""
+"""The requests that a statement on one table may make with ``atomic=off``, and a batch to any number of tables."""
+
+MOST_FOR_EXACT = MOST_FOR_SMALL + 3
+"""An exactly-once append adds the driver's connection, and two readings of the table's statement count."""
 
 _RUNS = 4
 
@@ -36,7 +39,10 @@ class Statements:
         self._pause = pause
 
     def write(self, tables: Sequence[str], each: int, tasks: int = 1, **options: str) -> range:
-        """Appends ``each`` rows to each table. Returns their ids."""
+        """Appends ``each`` rows to each table, from the tasks. Returns their ids."""
+        return self._write(tables, each, tasks, atomic="off", **options)
+
+    def _write(self, tables: Sequence[str], each: int, tasks: int, **options: str) -> range:
         ids = self._ledger.take(tables, each)
         if len(tables) == 1:
             query, where = _select(ids, tasks), {"table": tables[0]}
@@ -50,6 +56,10 @@ class Statements:
     def small_write(self) -> list[list[str]]:
         tables = self._ledger.create("small_write", _RUNS)
         return self._repeated(lambda table: self.write([table], 100), tables)
+
+    def small_exact_write(self) -> list[list[str]]:
+        tables = self._ledger.create("small_exact_write", _RUNS)
+        return self._repeated(lambda table: self._write([table], 100, 1), tables)
 
     def small_read(self) -> list[list[str]]:
         server, tables = self._ledger.server, self._ledger.create("small_read", _RUNS)
@@ -69,6 +79,7 @@ class Statements:
         catalog = f"port_{self._gateway.addr.rpartition(':')[2]}"
         self._spark.conf.set(f"spark.sql.catalog.{catalog}", "org.questdbsf.spark.QuestDbCatalog")
         self._spark.conf.set(f"spark.sql.catalog.{catalog}.addr", self._gateway.addr)
+        self._spark.conf.set(f"spark.sql.catalog.{catalog}.atomic", "off")
 
         def run(table: str) -> None:
             rows = _select(self._ledger.take([table], 3), 1)

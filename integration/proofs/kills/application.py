@@ -71,6 +71,13 @@ class Application:
         """Returns ``health``, its first word as ``state``, and the counts. Raises if the query has failed."""
         return self._driver.call(_Commands.counters, name=stream.name)
 
+    def check(self, stream: Stream) -> None:
+        """Raises if the query has failed."""
+        self._driver.call(_Commands.check, name=stream.name)
+
+    def running_tasks(self) -> int:
+        return self._driver.call(_Commands.running_tasks)
+
     def await_visible(self, stream: Stream, seconds: float) -> str | None:
         """Returns the code that ``await_visible`` raises, if any."""
         return self._driver.call(_Commands.await_visible, name=stream.name, seconds=seconds)
@@ -173,6 +180,12 @@ class _Commands:
 
     def stop(self, name: str) -> None:
         self._query(name).stop()
+
+    def check(self, name: str) -> None:
+        self._query(name)
+
+    def running_tasks(self) -> int:
+        return int(self._spark._jsc.sc().taskScheduler().taskIdToTaskSetManager().size())
 
     def run_once(self, streams: list[dict[str, Any]]) -> None:
         for stream in streams:

@@ -12,6 +12,9 @@ nothing justifies counts among the ``false_alarms``, in all scenarios. See :mod:
 
 ``order`` runs once too. It counts the ``stale_keys`` of a stream of corrections, and the rows that streams with
 ``exactly_once`` lose (``once_lost``) or double (``once_twice``). See :mod:`.order`.
+
+``exact`` runs once on Spark 4.3 and once on 3.5. Its streams have default options and no keys, and their tables must
+equal their input. It counts each ``outcome_unknown``. See :mod:`.exact`.
 """
 
 from __future__ import annotations
@@ -22,9 +25,10 @@ import shutil
 import subprocess
 import sys
 from dataclasses import asdict
+from functools import partial
 from pathlib import Path
 
-from integration.proofs.kills import losses, order, refit, scenario
+from integration.proofs.kills import exact, losses, order, refit, scenario
 from integration.proofs.kills.scenario import KILLS, MODES, SCENARIOS, Blow, Outcome, Plan
 from integration.proofs.runner import Run
 from tests.harness import class_archives
@@ -34,14 +38,15 @@ from tests.harness.server import ServerProcess
 COUNTS = ("rows", "lost", "altered", "unexpected_duplicates", "duplicates", "false_alarms")
 LOSSES = "losses"
 LEAST_LOSSES = 8
-ORDER = "order"
+ORDER, EXACT = "order", "exact"
+SPARKS = ("4.3", "3.5")
 
 
 def arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--scenario",
         action="append",
-        choices=(*SCENARIOS, LOSSES, ORDER),
+        choices=(*SCENARIOS, LOSSES, ORDER, EXACT),
         help="run only this scenario; repeatable",
     )
     parser.add_argument("--mode", action="append", choices=MODES, help="run only this commit_on")
@@ -59,7 +64,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="run order without exactly_once and the plugin, which must fail",
     )
-    parser.add_argument("--spark", choices=["3.5"], help="run order on this Spark instead")
+    parser.add_argument("--spark", choices=SPARKS, help="run order and exact only on this Spark")
     parser.add_argument(
         "--runs", type=int, default=2, help=f"runs of {KILLS} kills per scenario and mode (2)"
     )
@@ -81,25 +86,38 @@ def prove(run: Run) -> None:
     _kill(run)
     if ORDER in (run.options.scenario or [ORDER]):
         run.verdict.attempt(ORDER, lambda: _order(run))
+    if EXACT in (run.options.scenario or [EXACT]):
+        for spark in [run.options.spark] if run.options.spark else SPARKS:
+            run.verdict.attempt(EXACT, partial(_apart, run, EXACT, spark))
     if LOSSES in (run.options.scenario or [LOSSES]):
         _lose(run)
 
 
 def _order(run: Run) -> None:
-    if not (spark := run.options.spark):
+    if run.options.spark:
+        _apart(run, ORDER, run.options.spark)
+    else:
         prove_part(run)
-        return
-    setup = [REPOSITORY / "tools/setup.sh", "spark", spark, "wheel", spark]
-    subprocess.run(setup, check=True, stdout=sys.stderr)
-    figures = run.apart(spark, REPOSITORY / f"build/venvs/{spark}/bin/python")
-    run.verdict.figures["version"] = figures.pop("version")
+
+
+def _apart(run: Run, name: str, spark: str) -> None:
+    python = Path(sys.executable)
+    if spark != SPARKS[0]:
+        setup = [REPOSITORY / "tools/setup.sh", "spark", spark, "wheel", spark]
+        subprocess.run(setup, check=True, stdout=sys.stderr)
+        python = REPOSITORY / f"build/venvs/{spark}/bin/python"
+    figures = run.apart(f"{name}-{spark}", python)
+    run.verdict.figures["version"] = figures.pop("version", None)
     run.verdict.add(figures)
 
 
 def prove_part(run: Run) -> None:
-    """Runs ``order`` on the Spark of this Python."""
+    """Runs ``exact`` or ``order`` on the Spark of this Python."""
     class_archives.use_in_children()
-    order.run(run, features=not run.options.without_features)
+    if run.work.name.startswith(EXACT):
+        exact.run(run)
+    else:
+        order.run(run, features=not run.options.without_features)
 
 
 def _lose(run: Run) -> None:
@@ -117,7 +135,7 @@ def _kill(run: Run) -> None:
         for repeat in range(options.runs)
         for victim in options.scenario or SCENARIOS
         for mode in options.mode or MODES
-        if victim not in (LOSSES, ORDER) and (victim, mode) != ("refit", "ack")
+        if victim in SCENARIOS and (victim, mode) != ("refit", "ack")
     ]
     verdict.figures["scenarios"] = len({(plan.scenario, plan.mode) for plan in plans})
     if not plans:

@@ -9,7 +9,8 @@ Each kill waits until data is in flight, and records how much. With ``commit_on=
 slot's watermark. With ``ack``, it means an uncommitted micro-batch with frames that the server has not acknowledged.
 Files are added before each kill, so the stream cannot finish early.
 
-``docs/delivery.md`` defines which duplicates the table without keys may have. Before each kill, the run records the
+The table without keys is written with ``atomic=off``; :mod:`.exact` has the default.
+``docs/delivery.md`` defines which duplicates it may have. Before each kill, the run records the
 position of Spark's commit log, then the unacknowledged rows in the slots. After the kill and any network cut, it
 records the position of Spark's offset log. Those unacknowledged rows and the rows of uncommitted micro-batches may
 arrive twice. Any other duplicate is unexpected. A kill loses no rows, so a warning of trouble is a false alarm,
@@ -206,6 +207,8 @@ class _Run:
         }
         if kind == KEYED:
             options["dedup_keys"] = "ts,id"
+        else:
+            options["atomic"] = "off"
         if self.plan.mode == "store":
             options |= {"sf_dir": str(self.slots), "sf_min_free_bytes": "64m"}
         return options

@@ -31,6 +31,8 @@ VALUE, TYPE, UNSUPPORTED = "VALUE_INVALID", "TYPE_UNSUPPORTED", "SPARK_UNSUPPORT
 
 IDS = [0, 1, 2, 3]
 ONCE = {"exactly_once": "on"}
+DIRECT = {"atomic": "off"}
+VERSION = {"txnAppId": "job", "txnVersion": "1"}
 ROW_IDS = {"sf_row_id": ...}
 LATER_ROWS = {"ts": TIMES[1:], "id": IDS[1:]} | ROW_IDS
 NO_KEYS = "[NO_DEDUP_KEYS]"
@@ -110,7 +112,32 @@ def one_ticker(context: str, code: str) -> Cure:
     )
 
 
+def removes_version(job: Job, *keys: str) -> None:
+    for key in keys:
+        del job.options[key]
+
+
 _EXACTLY_ONCE = (
+    Cure(
+        "a version in an overwrite",
+        "batch foreachBatch",
+        CONFLICT,
+        [reading(r"(\w+) and (\w+) apply only .* Remove them from an overwrite", removes_version)],
+        VERSION | DYNAMIC,
+        table=[],
+        keyed=False,
+        mode="overwrite",
+        replaces=LOCAL_DAY,
+    ),
+    Cure(
+        "a version in a direct write",
+        "batch foreachBatch",
+        CONFLICT,
+        [removes(r"cannot be used with (\w+); remove that option")],
+        VERSION | DIRECT,
+        table=[],
+        keyed=False,
+    ),
     Cure(
         "once in an overwrite",
         "foreachBatch",
@@ -216,8 +243,17 @@ _EXACTLY_ONCE = (
 
 _KEYS = (
     Cure(
+        "no keys with atomic=off",
+        "stream foreachBatch",
+        NO_KEYS,
+        [removes(r"once, remove (atomic)=off"), sends_rest],
+        DIRECT,
+        keyed=False,
+        shape=lambda rows: rows.where("id = 0"),
+    ),
+    Cure(
         "no keys: once",
-        f"{STREAMS} foreachBatch",
+        "store",
         NO_KEYS,
         [reading(NEW_TABLE, moves_to_new_table), sends_rest],
         stored=LATER_ROWS,
@@ -226,7 +262,7 @@ _KEYS = (
     ),
     Cure(
         "no keys with json",
-        "stream store",
+        "store",
         NO_KEYS,
         [reading(NEW_TABLE, moves_to_new_table), sends_rest],
         JSON,
@@ -240,11 +276,19 @@ _KEYS = (
         "stream store foreachBatch",
         NO_KEYS,
         [ENABLE_KEYS],
-        {"create_table": "on", "dedup_keys": "id"},
+        DIRECT | {"create_table": "on", "dedup_keys": "id"},
         table=[],
         keyed=False,
     ),
-    Cure("no keys in update mode", STREAMS, NO_KEYS, [ENABLE_KEYS], keyed=False, mode="update"),
+    Cure(
+        "no keys in update mode",
+        STREAMS,
+        NO_KEYS,
+        [ENABLE_KEYS],
+        DIRECT,
+        keyed=False,
+        mode="update",
+    ),
     Cure(
         "keys without create_table: a new table",
         FORMAT,

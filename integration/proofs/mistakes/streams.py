@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 from pyspark.sql.functions import expr
@@ -289,6 +290,21 @@ def _totals_at_current_time(way: str, scene: Scene) -> str:
     return message
 
 
+def _partly_stored_batch(way: str, scene: Scene) -> str:
+    """The last micro-batch is repeated after one of its two rows was changed."""
+    job = Readings(scene, way, timestamp="ts")
+    job.run()
+    scene.server.sql(f"UPDATE {job.table} SET v = 71 WHERE sensor = 'c'")
+    for name in ("1", ".1.crc"):
+        Path(job.folder("checkpoint"), "commits", name).unlink(missing_ok=True)
+    message = error_of(job.run)
+    assert ".skip" not in message, "it offers to skip a micro-batch that is partly stored"
+    (alert,) = find(r"delete the file (?:file:)?(\S+) and restart", message)
+    Path(alert).unlink()
+    job.check([["a", 0], ["a", 0], ["a", 90], *HIGH, ["c", 71]])
+    return message
+
+
 def _each(
     name: str, trial: Callable[[str, Scene], str], ways: str
 ) -> dict[str, Callable[[Scene], str]]:
@@ -302,6 +318,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "keys for a table with the server's time": _keys_for_the_servers_time,
     "a merge that moves the timestamp": _merge_that_moves_the_time,
     "an update of a key": _update_of_a_key,
+    **_each("a partly stored micro-batch", _partly_stored_batch, "stream foreachBatch"),
     "a limit in foreachBatch": _limit_in_function,
     **_each("complete: overwrite", _complete_mode, "stream toTable"),
     **_each("keys without a time", _keys_without_time, "batch saveAsTable stream toTable"),

@@ -91,6 +91,10 @@ class LifeModel:
         present = {row[:2] for row in self.rows}
         return [row for row in rows if row[:2] not in present]
 
+    def count_equal(self, rows: Iterable[Reading]) -> int:
+        """Counts those of some earlier rows that the table still has with the same values."""
+        return (Counter(row.values for row in rows) & self.table()).total()
+
     def interrupt(self, day: int, removes: Condition) -> None:
         """A rewrite has dropped the partition of this day, and inserted nothing."""
         self.gap = [row for row in self.rows if row.ts // DAY == day and not removes(row)]

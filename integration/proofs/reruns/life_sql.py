@@ -33,6 +33,10 @@ def forget_commit(batch):
         if file.name in (str(batch), f".{{batch}}.crc"):
             file.unlink()
 
+def delete_alert():
+    (alert,) = home.glob("checkpoint/questdb-sf/outcome-unknown-*.txt")
+    alert.unlink()
+
 def repair():
     (home / "lost.json").write_text('{{"batch": 0, "offsets": [null]}}')
     job = Repair(spark, home / "checkpoint", home / "lost.json", sink)

@@ -161,6 +161,9 @@ class Script:
 
     def _appended(self, rows: list[Reading], is_atomic: bool = False) -> None:
         self.model.write(rows)
+        self._expect_warnings_of_append(rows, is_atomic)
+
+    def _expect_warnings_of_append(self, rows: list[Reading], is_atomic: bool = False) -> None:
         self._require("short TTL", self._has_short_ttl())
         self._act.must |= set(self._design.stale_views if rows else ())
         if not is_atomic:  # An atomic append may restart the views itself.
@@ -181,7 +184,19 @@ class Script:
         self._require("repeated batch", bool(self.model.lacks(self.model.batches[-1])))
         self._allow("repeated batch", self._has_statement_since_batch)
         self._act.lines.append(f"forget_commit({len(self.model.batches) - 1})")
-        self._run_stream()
+        if self._design.identity != "nothing":
+            self._run_stream()
+            return
+        # Without keys, it is skipped if all its rows are there, sent if none is, and otherwise left to the user.
+        batch = self.model.batches[-1]
+        present = self.model.count_equal(batch)
+        if 0 < present < len(batch):
+            self._act.lines += [
+                "with failing('OUTCOME_UNKNOWN'):",
+                "    run_stream()",
+                "delete_alert()",
+            ]
+        self._run_stream(is_skipped=present == len(batch))
 
     def _add_batch(self, has_invalid_row: bool) -> None:
         rows, invalid = self._new_rows(5), self._new_rows(int(has_invalid_row), keys="z")
@@ -190,11 +205,10 @@ class Script:
         self._act.lines.append(sql.add_file(rows, invalid))
         self._is_last_batch_repaired = self._has_statement_since_batch = False
 
-    def _run_stream(self) -> None:
+    def _run_stream(self, is_skipped: bool = False) -> None:
         self._act.lines.append("run_stream()")
-        self._require("no keys", self._design.identity == "nothing")
         self._allow("omitted column", bool(self._added_columns))
-        self._appended(self.model.batches[-1])
+        (self._expect_warnings_of_append if is_skipped else self._appended)(self.model.batches[-1])
 
     def _letters_step(self) -> None:
         self._act.lines.append("replay_letters()")

@@ -24,7 +24,6 @@ WARNINGS = (
     ("Parquet", "PARQUET_NOT_RESTORED", ""),
     ("copied IDs", "ROW_ID_COPIED", r"read from this table"),
     ("clock change", "AMBIGUOUS_LOCAL_TIME", ""),
-    ("no keys", "NO_DEDUP_KEYS", ""),
     ("omitted column", "COLUMNS_OMITTED", ""),
     ("repeated batch", "DELETED_ROWS_MAY_RETURN", r"Micro-batch \d+"),
     ("repair", "DELETED_ROWS_MAY_RETURN", r"repair"),

@@ -340,7 +340,7 @@ FAULTS = (
     Fault(
         "a dead letter that fails ends the connection with frames in flight",
         f"{CORE}/FrameConverter.java",
-        "if (fsn > context.head()) {",
+        "if (context.followsOthers(fsn)) {",
         "if (fsn < 0) {",
         (HISTORIES,),
         simulated=True,

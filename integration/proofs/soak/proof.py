@@ -69,11 +69,11 @@ def prove_part(run: Run) -> None:
     Soak(run).run()
 
 
-def enter(verdict: Verdict, table: Comparison, keyed: bool) -> None:
-    """Counts the rows of a table. Only one without keys may have a row twice."""
+def enter(verdict: Verdict, table: Comparison, is_exact: bool) -> None:
+    """Counts the rows of a table. Only ``store`` without keys may duplicate a row."""
     verdict.none_of("lost", "altered", "unexpected_duplicates")
     counts = table.counts()
-    counts["unexpected_duplicates" if keyed else "duplicates"] = counts.pop("twice")
+    counts["unexpected_duplicates" if is_exact else "duplicates"] = counts.pop("twice")
     verdict.add(counts)
     if not table.fed:
         verdict.fail(f"no row was committed to {table.table}")
@@ -156,7 +156,7 @@ class Soak:
         begun, committed = streams.begun(table), streams.committed(table)
         found = Comparison.of(self.cluster.server, table, range(begun), committed)
         say(f"      {table}: {committed} rows committed, {begun} begun, {found.there} there")
-        enter(self.verdict, found, keyed=table.endswith("keyed"))
+        enter(self.verdict, found, is_exact=table != "store_plain")
 
 
 def _most(more: Counter[str]) -> str:

@@ -84,7 +84,13 @@ def main(address: str, work: Path, plugin: bool = True) -> dict[str, Any]:
         query = write_stream(
             feed.stream(spark).repartition(2),
             work / f"checkpoint-{name}",
-            {"addr": address, "table": name, "timestamp": "ts", "create_table": "true"},
+            {
+                "addr": address,
+                "table": name,
+                "timestamp": "ts",
+                "create_table": "true",
+                "atomic": "off",
+            },
         )
         if name in HALTING:
             eventually("the query ends", partial(ended, query))

@@ -17,7 +17,9 @@ from tests.compat.releases import LAST_RELEASE
 from tests.harness.pages import Reader
 from tests.harness.server import REPOSITORY
 
-EXCEPTIONS: dict[str, str] = {}
+EXCEPTIONS: dict[str, str] = {
+    "sink atomic: lacks default=off": "with its duplicates, set `atomic=off`"
+}
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 
 For example, ``"sink nanos: removed"`` or ``"json.md: table fares"``. ``"json.md: fails"`` accepts an error.

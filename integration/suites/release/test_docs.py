@@ -54,6 +54,12 @@ WITH_SPARK = {
 }
 """What each page's examples print, in Python and in Scala. Later pages use the session of the quick start."""
 
+APPENDED = {
+    README: ("1000 rows", "2000 rows"),  # the stream continues from its checkpoint
+    DOCS / "quickstart.md": ("|Oslo|     7.0|", "|Oslo|    11.0|"),  # Scala has a new checkpoint
+}
+"""The output of the first run, and what the second prints instead, because it adds rows to a table without keys."""
+
 
 @pytest.fixture
 def reader(server: ServerProcess, tmp_path: Path) -> Reader:
@@ -170,6 +176,10 @@ def assert_shown(reader: Reader, server: ServerProcess, shown: dict[Path, list[s
         in_scala = [output for language, output in outputs if language == "scala"]
         runs = (in_python, in_scala) if in_scala else (in_python[:1], in_python[1:])
         first, second = map("".join, runs)
+        if page in APPENDED:
+            before, after = APPENDED[page]
+            assert after in second, f"{page.name}: {second}"
+            second = second.replace(after, before)
         for text in shown[page]:
             assert text in first, f"{page.name}: {first}"
             assert text in second, f"{page.name}: {second}"
@@ -213,8 +223,8 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: P
     assert_shown(reader, server, WITH_SPARK)
     in_shell = reader.run(["bash", "-eu", "-c", block(DOCS / "catalog.md", "questdb-sf sql")])
     assert "SYMBOL" in in_shell.stdout
-    counts = {"events": 1000, "readings": 100, "watched": 10, "stored": 5, "nightly": 5}
-    for table, count in {**counts, "log": 30, "prices": 3, "orders": 1, "plays": 1}.items():
+    counts = {"events": 2000, "loads": 3, "readings": 100, "watched": 10, "stored": 5, "nightly": 5}
+    for table, count in {**counts, "log": 10, "prices": 3, "orders": 1, "plays": 1}.items():
         server.assert_count(table, count)
     for table, rest in (("even", 0), ("odd", 1)):
         server.assert_count(table, 100)  # 50 rows in each language, under other row IDs

@@ -125,7 +125,7 @@ def assert_the_demo_passes(venv: Path, env: dict[str, str]) -> None:
     assert set(result) == KEYS
     assert (result["duplicates"], result["differing"]) == (0, 0)
     assert result["rows_received"] > result["rows_in_questdb"] == result["rows_read"] > 0
-    assert result["without_keys"]["missing"] == 0
+    assert result["without_keys"]["missing"] == result["without_keys"]["duplicates"] == 0
 
 
 @pytest.mark.nightly

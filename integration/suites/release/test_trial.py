@@ -37,7 +37,7 @@ def local_server(directory: Path, stop: signal.Signals, *arguments: str):
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def test_the_server_keeps_its_data_and_the_demo_leaves_it_as_it_was(tmp_path: Path, capsys) -> None:
+def test_the_server_keeps_its_data_and_the_demo_leaves_only_markers(tmp_path: Path, capsys) -> None:
     def sql(query: str) -> list | None:
         answer = requests.get(f"{http}/exec", {"query": query}, auth=("u", "s3cret"), timeout=60)
         answer.raise_for_status()
@@ -73,5 +73,6 @@ def test_the_server_keeps_its_data_and_the_demo_leaves_it_as_it_was(tmp_path: Pa
         result = json.loads(done.stdout)
         assert result["rows_in_questdb"] == result["rows_read"] > 0
         assert result["differing"] == result["reconnects"] == result["rows_at_kill"] == 0
-        assert sql("SELECT table_name FROM tables()") == [["readings"]]
+        left = sql("SELECT table_name FROM tables() ORDER BY table_name")
+        assert left == [["questdb_sf_begun"], ["questdb_sf_commits"], ["readings"]]
         assert sql("readings") == [[1], [2]]

@@ -21,7 +21,8 @@ FIVE = "[POSSIBLE_DUPLICATES] table 'retry_save' has up to 5 duplicates"
 SAMPLE = (
     Cell(cells.CANCEL_IN_OUTAGE, "insert"),
     Cell(cells.LOST_CONNECTION, "save"),
-    Cell(cells.CANCEL_MIDWAY, "stream"),
+    Cell(cells.CANCEL_MIDWAY, "stream", cells.STAGED),
+    Cell(cells.DELAYED_COMMIT, "writeTo", cells.HELD),
 )
 
 
@@ -42,7 +43,12 @@ def test_a_warning_excuses_only_the_duplicates_that_it_covers() -> None:
     assert wrong(RETRIED, Difference(duplicates=5), [FIVE], 4)
     assert wrong(RETRIED, Difference(missing=1), [FIVE], 5)
     assert judge.problems(RETRIED, Difference(), [FIVE], [], {})
-    for exact in (RETRIED._replace(keys=True), RETRIED._replace(fault=cells.EARLY_RETRY)):
+    for exact in (
+        RETRIED._replace(keys=True),
+        RETRIED._replace(fault=cells.EARLY_RETRY),
+        RETRIED._replace(path=cells.HELD),
+        RETRIED._replace(path=cells.STAGED),
+    ):
         assert not wrong(exact, Difference(), [], 0)
         assert wrong(exact, Difference(), [FIVE], 5)
         assert wrong(exact, Difference(duplicates=1), [], 0)

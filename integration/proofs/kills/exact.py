@@ -1,0 +1,257 @@
+"""Kills an executor, the server and the driver under streams with default options into tables without keys.
+
+One application with two executors runs all streams: the sink and ``foreachBatch``, with held and with staged
+micro-batches. Another writer adds copies of each micro-batch's rows. The server and the driver are killed while every
+stream waits for its commit, which the server has either stored or not yet received. The server is also killed in the
+middle of the work. Each table must equal its input and the copies.
+
+Each ``OUTCOME_UNKNOWN`` is reported, and resolved through its alert file. A held write may have one only if the server
+was killed in the middle of the work, and so perhaps inside the commit.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections import Counter
+from collections.abc import Callable
+from itertools import product
+from pathlib import Path
+
+from integration.proofs import workload
+from integration.proofs.appends import judge
+from integration.proofs.appends.commits import CommitRelay
+from integration.proofs.kills.application import Application
+from integration.proofs.kills.stream import Stream
+from integration.proofs.runner import NEW_YORK, Run
+from questdb_sf.sender import Sender
+from tests.harness.remote import CallFailed
+from tests.harness.reports import say, short
+from tests.harness.server import ServerProcess
+from tests.harness.spark import files_logged, shared_settings
+from tests.harness.waiting import PATIENCE_SECONDS, eventually
+
+_HELD_ROWS, _STAGED_ROWS = 100, 4000
+_SETTINGS = {
+    # Half of this is held, so each of two tasks stages more than 64 KiB.
+    "spark.driver.maxResultSize": "256k",
+    "spark.sql.artifact.isolation.enabled": "false",
+    "spark.locality.wait": "0",
+}
+
+
+class _ExactStream(Stream):
+    """``is_stored`` says whether the server gets a caught commit before the kill."""
+
+    def __init__(
+        self, work: Path, server: ServerProcess, foreach: bool, is_staged: bool, is_stored: bool
+    ) -> None:
+        words = (
+            "foreach" if foreach else "sink",
+            "staged" if is_staged else "held",
+            "stored" if is_stored else "delayed",
+        )
+        super().__init__(work / "_".join(words), server, "ack", foreach)
+        self.is_staged, self.is_stored = is_staged, is_stored
+        self.relay = CommitRelay(server, is_staged)
+        self.expected: Counter[int] = Counter()
+        self._size = _STAGED_ROWS if is_staged else _HELD_ROWS
+        server.sql(
+            f"CREATE TABLE {self.table} ({workload.DEFINITIONS}) TIMESTAMP(ts) PARTITION BY DAY WAL"
+        )
+
+    def options(self, mode: str | None = None) -> dict[str, str]:
+        return {"addr": self.relay.addr, "table": self.table, "timestamp": "ts"}
+
+    def ids(self, file: int) -> range:
+        return range(file * self._size, (file + 1) * self._size)
+
+    def add(self, files: int) -> None:
+        for _ in range(files):
+            self.feed.add(map(workload.row, self.ids(self.files)))
+            self.expected.update(self.ids(self.files))
+            self.files += 1
+
+    def is_done(self) -> bool:
+        return self.committed_files == self.files
+
+    def difference(self) -> judge.Difference:
+        self.server.await_applied(self.table)
+        stored = self.server.sql(f"SELECT {', '.join(workload.COLUMNS)} FROM {self.table}")
+        due = {tuple(workload.row(n).values()): copies for n, copies in self.expected.items()}
+        return judge.difference(Counter(due), Counter(map(tuple, stored)))
+
+    def has_staged(self) -> bool:
+        self.server.await_applied("questdb_sf_commits")
+        own = f"table_name = '{self.table}' AND detail LIKE 'staged %'"
+        return bool(self.server.sql(f"SELECT 1 FROM questdb_sf_commits WHERE {own}"))
+
+
+def run(proof: Run) -> None:
+    kills = _Kills(proof)
+    for step in (
+        kills.start,
+        kills.executor,
+        kills.server_at_commit,
+        kills.server_at_work,
+        kills.driver_at_commit,
+    ):
+        step()
+        say(f"{step.__name__}: done")
+    kills.judge()
+
+
+class _Kills:
+    def __init__(self, proof: Run) -> None:
+        self._verdict, self._server = proof.verdict, proof.server()
+        self._streams = [
+            _ExactStream(proof.work, self._server, *choices)
+            for choices in product((False, True), repeat=3)
+        ]
+        for stream in self._streams:
+            proof.enter_context(stream.relay).open()
+        self._application = Application(
+            proof.work, "local-cluster[2,1,1024]", True, NEW_YORK, proof.options.patience
+        )
+        proof.callback(self._application.kill)
+        self._verdict.add({"outcome_unknown": 0})
+
+    def start(self) -> None:
+        self._launch()
+        self._feed()
+        self._await_batches()
+
+    def executor(self) -> None:
+        eventually("two executors", lambda: len(self._application.executors()) == 2)
+        self._feed()
+        self._await_work()
+        os.kill(self._application.executors()[0], signal.SIGKILL)
+        self._killed()
+        self._await_batches()
+
+    def server_at_commit(self) -> None:
+        self._catch_commits()
+        self._restart_server()
+        for stream in self._streams:
+            stream.relay.cut_client()
+        self._await_batches()
+
+    def server_at_work(self) -> None:
+        self._feed()
+        self._await("a stream commits", lambda: any(one.is_done() for one in self._streams))
+        self._restart_server()
+        self._await_batches(may_be_inside_commit=True)
+
+    def driver_at_commit(self) -> None:
+        """The delayed commits reach the server after the new driver has sent their rows again."""
+        self._catch_commits()
+        self._application.kill()
+        self._killed()
+        self._launch()
+        self._await_batches()
+        for stream in self._streams:
+            if not stream.is_stored:
+                stream.relay.deliver()
+
+    def judge(self) -> None:
+        for stream in self._streams:
+            found = stream.difference()
+            say(f"{stream.name}: {found}")
+            self._verdict.add(
+                {
+                    "rows": stream.expected.total(),
+                    "lost": found.missing,
+                    "altered": found.unexpected,
+                    "unexpected_duplicates": found.duplicates,
+                }
+            )
+            if stream.has_staged() != stream.is_staged:
+                self._verdict.fail(f"{stream.name} has taken the other path")
+        for warning in self._application.warnings():
+            say(f"a false alarm: [{warning['code']}] {warning['message']}")
+            self._verdict.add({"false_alarms": 1})
+
+    def _launch(self) -> None:
+        self._application.launch(shared_settings() | _SETTINGS)
+        self._application.start(*self._streams)
+
+    def _killed(self) -> None:
+        self._verdict.add({"kills": 1})
+
+    def _restart_server(self) -> None:
+        self._server.kill()
+        self._killed()
+        self._server.start()
+
+    def _feed(self) -> None:
+        """The other writer's copy comes first, so the rows alone never show whether a micro-batch is stored."""
+        self._copy(lambda stream: stream.ids(stream.files))
+        for stream in self._streams:
+            stream.add(1)
+
+    def _copy(self, ids: Callable[[_ExactStream], range]) -> None:
+        with Sender(f"ws::addr={self._server.addr};") as other:
+            for stream in self._streams:
+                rows = workload.arrow(ids(stream))
+                other.write(rows, table=stream.table, timestamp="ts", symbols=["sym"])
+                stream.expected.update(ids(stream))
+            assert other.drain(PATIENCE_SECONDS), "the copies were not acknowledged"
+
+    def _catch_commits(self) -> None:
+        def copied(stream: _ExactStream) -> range:
+            ids = stream.ids(stream.files - 1)
+            # A whole copy at this moment would pass for an INSERT that is still on its way.
+            return ids[: len(ids) // 2] if stream.is_staged and not stream.is_stored else ids
+
+        for stream in self._streams:
+            stream.relay.catch()
+        self._feed()
+        self._await("all commits", lambda: all(one.relay.has_caught() for one in self._streams))
+        for stream in self._streams:
+            if stream.is_stored:
+                stream.relay.deliver()
+        self._copy(copied)
+
+    def _await_work(self) -> None:
+        def has_begun(stream: _ExactStream) -> bool:
+            return files_logged(stream.checkpoint, "offsets") == stream.files
+
+        self._await("the micro-batches begin", lambda: all(map(has_begun, self._streams)))
+        self._await("a task runs", self._application.running_tasks)
+
+    def _await_batches(self, may_be_inside_commit: bool = False) -> None:
+        self._await(
+            "the micro-batches commit",
+            lambda: all(one.is_done() for one in self._streams),
+            may_be_inside_commit,
+        )
+
+    def _await(
+        self, what: str, look: Callable[[], object], may_be_inside_commit: bool = False
+    ) -> None:
+        def look_or_resolve() -> object:
+            if found := look():
+                return found
+            for stream in self._streams:
+                try:
+                    self._application.check(stream)
+                except CallFailed as error:
+                    if "OUTCOME_UNKNOWN" not in str(error):
+                        raise
+                    self._resolve(stream, str(error), may_be_inside_commit)
+            return None
+
+        eventually(what, look_or_resolve, pause=0.1)
+
+    def _resolve(self, stream: _ExactStream, error: str, may_be_inside_commit: bool) -> None:
+        """Does what a user would who knows the other writer's rows."""
+        say(f"{stream.name}: {short(error[error.index('OUTCOME_UNKNOWN') :])}")
+        self._verdict.add({"outcome_unknown": 1})
+        if not (stream.is_staged or may_be_inside_commit):
+            self._verdict.fail(f"{stream.name} has failed with OUTCOME_UNKNOWN")
+        for alert in stream.checkpoint.glob("questdb-sf/outcome-unknown-*.txt"):
+            if stream.difference().missing:
+                alert.unlink()
+            else:
+                alert.rename(alert.with_suffix(".skip"))
+        self._application.start(stream)
