@@ -13,7 +13,6 @@ options = {
     "addr": addr,
     "timestamp": "timestamp",
     "create_table": "on",
-    "exactly_once": "on",
     "reconnect_max_duration_millis": "0",  # or a write gives up after five minutes of outage
 }
 
@@ -27,7 +26,7 @@ def write(batch, number):
     append(batch, table="boiler_readings")
     cold = batch.where("degrees < 5").withColumn("kind", lit("cold"))
     hot = batch.where("degrees >= 90").withColumn("kind", lit("hot"))
-    # Two writes to one table need different names, which keep their rows' ids apart.
+    # After a restart, a name identifies a write even if its values differ, as with uuid().
     append(cold, table="boiler_alerts", sender_id="cold")
     append(hot, table="boiler_alerts", sender_id="hot")
     batch.unpersist()
