@@ -189,7 +189,7 @@ final class Repeats {
                 key.kind() == AppendKey.Kind.VERSION
                     ? ""
                     : " To let the connector recognize such writes in later micro-batches, give"
-                          + " each its own sender_id.");
+                        + " each its own sender_id.");
     return userSkips(alertName(part), problem, outcomes.proves(match));
   }
 
