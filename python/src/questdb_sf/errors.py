@@ -56,6 +56,17 @@ class ErrorCode(str, Enum):
     QUERY_FAILED = "QUERY_FAILED"
     READ_INTERRUPTED = "READ_INTERRUPTED"
 
+    KEYS_DIFFER_FROM_GROUPING = "KEYS_DIFFER_FROM_GROUPING"
+    FILTERED_RESULTS_KEPT = "FILTERED_RESULTS_KEPT"
+    UPDATES_OUT_OF_ORDER = "UPDATES_OUT_OF_ORDER"
+    ROW_ID_NONDETERMINISTIC = "ROW_ID_NONDETERMINISTIC"
+    CHECKPOINT_COPIED = "CHECKPOINT_COPIED"
+    COLUMNS_OMITTED = "COLUMNS_OMITTED"
+    AMBIGUOUS_LOCAL_TIME = "AMBIGUOUS_LOCAL_TIME"
+    ROWS_MERGED = "ROWS_MERGED"
+    NULL_DEDUP_KEY = "NULL_DEDUP_KEY"
+    KAFKA_KEYS_COPIED = "KAFKA_KEYS_COPIED"
+
     SENDER_CLOSED = "SENDER_CLOSED"
     INTERNAL_FAULT = "INTERNAL_FAULT"
     SPARK_UNSUPPORTED = "SPARK_UNSUPPORTED"
@@ -109,7 +120,7 @@ class ConfigError(QuestDBSfError):
 
 
 class DataError(QuestDBSfError):
-    """A name, a value or a type that QuestDB cannot hold, or too much of it."""
+    """A name, a value or a type that QuestDB cannot hold, too much of it, or rows that would give a wrong result."""
 
     codes = frozenset(
         {
@@ -121,6 +132,16 @@ class DataError(QuestDBSfError):
             ErrorCode.LIMIT_EXCEEDED,
             ErrorCode.MESSAGE_MALFORMED,
             ErrorCode.SYMBOLS_EXHAUSTED,
+            ErrorCode.KEYS_DIFFER_FROM_GROUPING,
+            ErrorCode.FILTERED_RESULTS_KEPT,
+            ErrorCode.UPDATES_OUT_OF_ORDER,
+            ErrorCode.ROW_ID_NONDETERMINISTIC,
+            ErrorCode.CHECKPOINT_COPIED,
+            ErrorCode.COLUMNS_OMITTED,
+            ErrorCode.AMBIGUOUS_LOCAL_TIME,
+            ErrorCode.ROWS_MERGED,
+            ErrorCode.NULL_DEDUP_KEY,
+            ErrorCode.KAFKA_KEYS_COPIED,
         }
     )
 

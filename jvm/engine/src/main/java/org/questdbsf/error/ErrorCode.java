@@ -178,6 +178,47 @@ public enum ErrorCode {
           + " raise that setting, or call `localCheckpoint()` on the DataFrame before the slow"
           + " step."),
 
+  // Rules that the option allow lifts
+  KEYS_DIFFER_FROM_GROUPING(
+      "TODO KEYS_DIFFER_FROM_GROUPING.",
+      "TODO advice for KEYS_DIFFER_FROM_GROUPING."),
+
+  FILTERED_RESULTS_KEPT(
+      "TODO FILTERED_RESULTS_KEPT.",
+      "TODO advice for FILTERED_RESULTS_KEPT."),
+
+  UPDATES_OUT_OF_ORDER(
+      "TODO UPDATES_OUT_OF_ORDER.",
+      "TODO advice for UPDATES_OUT_OF_ORDER."),
+
+  ROW_ID_NONDETERMINISTIC(
+      "TODO ROW_ID_NONDETERMINISTIC.",
+      "TODO advice for ROW_ID_NONDETERMINISTIC."),
+
+  CHECKPOINT_COPIED(
+      "TODO CHECKPOINT_COPIED.",
+      "TODO advice for CHECKPOINT_COPIED."),
+
+  COLUMNS_OMITTED(
+      "TODO COLUMNS_OMITTED.",
+      "TODO advice for COLUMNS_OMITTED."),
+
+  AMBIGUOUS_LOCAL_TIME(
+      "TODO AMBIGUOUS_LOCAL_TIME.",
+      "TODO advice for AMBIGUOUS_LOCAL_TIME."),
+
+  ROWS_MERGED(
+      "TODO ROWS_MERGED.",
+      "TODO advice for ROWS_MERGED."),
+
+  NULL_DEDUP_KEY(
+      "TODO NULL_DEDUP_KEY.",
+      "TODO advice for NULL_DEDUP_KEY."),
+
+  KAFKA_KEYS_COPIED(
+      "TODO KAFKA_KEYS_COPIED.",
+      "TODO advice for KAFKA_KEYS_COPIED."),
+
   // Lifecycle
   SENDER_CLOSED("The `Sender` was used after it was closed.", "Open a new `Sender`."),
   INTERNAL_FAULT(

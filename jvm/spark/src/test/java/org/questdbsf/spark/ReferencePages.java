@@ -60,12 +60,13 @@ public final class ReferencePages {
     GROUPS.put(SfOption.COMMIT_ON, "Delivery");
     GROUPS.put(SfOption.ON_SCHEMA_ERROR, "Server errors");
     GROUPS.put(SfOption.INITIAL_CONNECT, "Timeouts, retries and limits");
-    GROUPS.put(SfOption.IGNORE_WARNINGS, "Warnings");
+    GROUPS.put(SfOption.ALLOW, "Rules and warnings");
     ERROR_GROUPS.put(ErrorCode.CONFIG_UNKNOWN_KEY, "Configuration errors");
     ERROR_GROUPS.put(ErrorCode.NAME_INVALID, "Data errors");
     ERROR_GROUPS.put(ErrorCode.SLOT_LOCKED, "Slot and disk errors");
     ERROR_GROUPS.put(ErrorCode.CONNECT_FAILED, "Connection and server errors");
     ERROR_GROUPS.put(ErrorCode.TABLE_MISSING, "Table and query errors");
+    ERROR_GROUPS.put(ErrorCode.KEYS_DIFFER_FROM_GROUPING, "Rules that allow lifts");
     ERROR_GROUPS.put(ErrorCode.SENDER_CLOSED, "Other errors");
   }
 

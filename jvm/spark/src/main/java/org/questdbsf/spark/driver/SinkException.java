@@ -93,6 +93,17 @@ public interface SinkException extends SparkThrowable {
       case SERVER_REJECTED, POISON_FRAME, QUERY_FAILED -> "58000";
       case TABLE_MISSING -> "42P01";
       case TABLE_SUSPENDED -> "55000";
+      case KEYS_DIFFER_FROM_GROUPING,
+          FILTERED_RESULTS_KEPT,
+          UPDATES_OUT_OF_ORDER,
+          ROW_ID_NONDETERMINISTIC,
+          CHECKPOINT_COPIED,
+          COLUMNS_OMITTED,
+          AMBIGUOUS_LOCAL_TIME,
+          ROWS_MERGED,
+          NULL_DEDUP_KEY,
+          KAFKA_KEYS_COPIED ->
+          "23000";
       case INTERNAL_FAULT -> "XX000";
     };
   }

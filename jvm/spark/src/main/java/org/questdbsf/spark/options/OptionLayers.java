@@ -9,23 +9,28 @@ public final class OptionLayers {
   private OptionLayers() {}
 
   /**
-   * Each option replaces the catalog's, except that the lists of ignored warnings add up.
+   * Each option replaces the catalog's, except that the lists of codes add up.
    *
    * @param all by lower-case or case-insensitive name; is changed
    */
   public static void layOver(Map<String, String> all, Map<String, String> own) {
-    String key = SfOption.IGNORE_WARNINGS.key();
-    String below = all.get(key);
+    String ignored = all.get(SfOption.IGNORE_WARNINGS.key());
+    String allowed = all.get(SfOption.ALLOW.key());
     if (own.keySet().stream().anyMatch(BorrowedOptions::setsNewColumns)) {
       all.keySet().removeIf(BorrowedOptions::setsNewColumns);
     }
     all.putAll(own);
-    String above = all.get(key);
+    addUp(all, SfOption.IGNORE_WARNINGS, ignored);
+    addUp(all, SfOption.ALLOW, allowed);
+  }
+
+  private static void addUp(Map<String, String> all, SfOption option, String below) {
+    String above = all.get(option.key());
     if (below != null && !below.equals(above)) {
       all.put(
-          key,
+          option.key(),
           Stream.of(below, above == null ? "" : above)
-              .map(list -> SfOption.IGNORE_WARNINGS.parse(list).text())
+              .map(list -> option.parse(list).text())
               .filter(list -> !list.isBlank())
               .collect(Collectors.joining(",")));
     }

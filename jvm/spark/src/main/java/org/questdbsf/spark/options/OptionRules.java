@@ -30,6 +30,7 @@ public final class OptionRules {
     broken(options, Combination.Kind.OR).forEach(rule -> refusals.add(missing(rule.message())));
     broken(options, Combination.Kind.EXCLUDES)
         .forEach(rule -> refusals.add(conflict(rule.message())));
+    refusals.check(options::allowed);
     refusals.check(() -> durable(options));
     refusals.check(() -> slots(options));
     refusals.check(() -> versions(options));

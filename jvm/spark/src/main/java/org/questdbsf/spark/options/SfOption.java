@@ -451,7 +451,12 @@ public enum SfOption {
       ConnectKey.MAX_SYMBOLS_PER_SLOT.doc() + " The lane then opens a new connection or slot."),
   MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN),
 
-  // Warnings
+  // Rules and warnings
+  ALLOW(
+      of(LIST),
+      null,
+      "Error codes of the [rules](errors.md#rules-that-allow-lifts) to lift, if the rejected result"
+          + " is what you intend. Adds to the catalog's list."),
   IGNORE_WARNINGS(
       of(LIST),
       null,
@@ -568,7 +573,7 @@ public enum SfOption {
     }
     String value =
         type.isSecret() ? given : PythonLiteral.entries(given).map(this::joined).orElse(given);
-    if (this == IGNORE_WARNINGS && value.isBlank()) {
+    if ((this == IGNORE_WARNINGS || this == ALLOW) && value.isBlank()) {
       return new Setting("", List.of());
     }
     String text = type.kind() == ValueType.Kind.BOOL ? value.toLowerCase(Locale.ROOT) : value;

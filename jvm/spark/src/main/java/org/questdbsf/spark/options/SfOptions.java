@@ -22,6 +22,7 @@ import org.questdbsf.config.RotatingSecret;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
@@ -475,6 +476,10 @@ public final class SfOptions implements Serializable {
 
   public IgnoredWarnings ignoredWarnings() {
     return IgnoredWarnings.of(list(SfOption.IGNORE_WARNINGS));
+  }
+
+  public Allowed allowed() {
+    return Allowed.of(list(SfOption.ALLOW));
   }
 
   public CommitOn commitOn() {
