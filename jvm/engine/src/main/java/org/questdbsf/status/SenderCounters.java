@@ -172,12 +172,17 @@ public final class SenderCounters {
 
   /** The median time from publication to acknowledgement, in milliseconds; 0 before any ack. */
   public long ackLatencyP50Millis() {
-    return ackLatency.getValueAtPercentile(50);
+    return ackLatencyAt(50);
   }
 
   /** The 99th percentile of the acknowledgement latency, in milliseconds. */
   public long ackLatencyP99Millis() {
-    return ackLatency.getValueAtPercentile(99);
+    return ackLatencyAt(99);
+  }
+
+  /** An empty histogram would search all its buckets, for each task that only holds its rows. */
+  private long ackLatencyAt(double percentile) {
+    return ackLatency.getTotalCount() == 0 ? 0 : ackLatency.getValueAtPercentile(percentile);
   }
 
   /** The maximum acknowledgement latency, in milliseconds. */

@@ -7,7 +7,6 @@ import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.UncheckedIOException;
 import java.util.AbstractMap;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -46,18 +45,21 @@ public final class Parcel {
         type);
   }
 
-  /** The values of those objects that are parcels of this class. */
+  /** The values of those objects that are parcels of this class, in their order. */
   public static <T> List<T> open(List<?> objects, Class<T> type) {
-    List<T> values = new ArrayList<>();
-    for (Object object : objects) {
-      if (object instanceof Map.Entry<?, ?> parcel && type.getName().equals(parcel.getKey())) {
-        try (var in = new ObjectInputStream(new ByteArrayInputStream((byte[]) parcel.getValue()))) {
-          values.add(type.cast(in.readObject()));
-        } catch (IOException | ClassNotFoundException e) {
-          throw new IllegalStateException("driver and executors run different versions", e);
-        }
-      }
+    return objects.parallelStream() // a commit waits for the parcels of all its tasks
+        .filter(
+            object ->
+                object instanceof Map.Entry<?, ?> parcel && type.getName().equals(parcel.getKey()))
+        .map(parcel -> type.cast(read((byte[]) ((Map.Entry<?, ?>) parcel).getValue())))
+        .toList();
+  }
+
+  private static Object read(byte[] bytes) {
+    try (var in = new ObjectInputStream(new ByteArrayInputStream(bytes))) {
+      return in.readObject();
+    } catch (IOException | ClassNotFoundException e) {
+      throw new IllegalStateException("driver and executors run different versions", e);
     }
-    return values;
   }
 }
