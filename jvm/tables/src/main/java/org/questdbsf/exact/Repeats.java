@@ -21,8 +21,8 @@ final class Repeats {
       "an earlier attempt may have left no marker, because it used an earlier release, created the"
           + " table, or began over a day ago";
   private static final String CHANGED =
-      "an earlier attempt had a write with another number of rows, as happens if the code or a"
-          + " joined table has changed";
+      "an earlier attempt had a write with another sender_id or number of rows, as happens if the"
+          + " code or a joined table has changed";
 
   /** Compares a part with its table. */
   @FunctionalInterface
@@ -61,7 +61,7 @@ final class Repeats {
                 .filter(marker -> marker.table().equals(part.table()))
                 .filter(marker -> hasSameInput(marker) && !history.used.contains(marker.id()))
                 .toList();
-        if (isStored(part, ofThisWriter(unused), changes)) {
+        if (isStored(part, unused, changes)) {
           stored.add(part);
         }
         changes.add(() -> history.writers.add(writerOf(part)));
@@ -114,8 +114,9 @@ final class Repeats {
     return problem == null ? earlier : List.of();
   }
 
-  private boolean isStored(Part part, List<Marker> unused, List<Runnable> changes)
+  private boolean isStored(Part part, List<Marker> ofAllWriters, List<Runnable> changes)
       throws SqlFailure, InterruptedException {
+    List<Marker> unused = ofThisWriter(ofAllWriters);
     Part skipped = history.skippedByName.get(writerOf(part));
     if (skipped != null) {
       throw stop(alertName(skipped), sharedName(skipped), /* maySkip= */ true);
@@ -123,9 +124,9 @@ final class Repeats {
     Marker same = unused.stream().filter(marker -> marker.hasRowsOf(part)).findFirst().orElse(null);
     Marker match = same != null ? same : similar(part, unused);
     if (match == null) {
-      return unused.isEmpty()
+      return ofAllWriters.isEmpty()
           ? history.mayBeUnmarked && isStoredUnmarked(part, UNMARKED)
-          : isStoredUnmarked(part, CHANGED);
+          : isStoredUnmarked(part, CHANGED) || isStoredUnrecognized(part, unused);
     }
     Runnable use = () -> history.used.add(match.id());
     if (same != null || key.kind() == AppendKey.Kind.SINK) {
@@ -196,8 +197,28 @@ final class Repeats {
   private boolean isStoredUnmarked(Part part, String cause)
       throws SqlFailure, InterruptedException {
     Presence found = comparison.of(part);
-
     return found != Presence.NONE && found != Presence.EMPTY_TABLE && userSkips(part, cause, found);
+  }
+
+  /**
+   * A stored write may be this one, although it has other values and another number of rows. The
+   * user's one answer serves all writes to the table, because a loop may have many.
+   */
+  private boolean isStoredUnrecognized(Part part, List<Marker> unused)
+      throws SqlFailure, InterruptedException {
+    if (history.answeredAlerts.contains(alertName(part))) {
+      return false;
+    }
+    for (Marker marker : unused) {
+      if (outcomes.proves(marker)) {
+        String problem =
+            "%s has %s rows for table '%s'. An earlier attempt has stored a write of %s rows with other values. If the code or a joined table has changed, the table has outdated rows of this write; delete them first. If that was another write, give each write its own sender_id."
+                .formatted(key.describe(), part.rows(), part.table(), marker.rows());
+        String alert = "%s-%x".formatted(key.batch(), FrameHash.of(part.table()));
+        return userSkips(alert, problem, /* maySkip= */ false);
+      }
+    }
+    return false;
   }
 
   /** Whether the table has the rows of an attempt that may have stored them. If not, cancels it. */

@@ -162,9 +162,23 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
     if (rise > 0
         && rows.presenceIn(db, staging, target, false) == StagedRows.Presence.ALL
         && rise >= copiesAmongAccepted(db, staging)) {
-      return last.state() == State.SENT ? State.COMMITTED : last.state();
+      boolean isOwn = last.state() == State.SENT && hasTransactionOfItsSize(db, last, staging);
+      return isOwn ? State.COMMITTED : last.state();
     }
     return target.ttl().isEmpty() && isUntouched.run() ? State.VOID : last.state();
+  }
+
+  /** A feed of the same rows stores them in smaller transactions than this statement does. */
+  private boolean hasTransactionOfItsSize(StagingSql db, Marker last, TableDescription staging)
+      throws SqlFailure, InterruptedException {
+    String table = db.require(last.table()).name();
+    if (db.transactionCount(table) == last.count().logged() + 1) {
+      return true; // which also holds after a restart, when the server has forgotten the sizes
+    }
+    return db.countFrom(
+            "tables() WHERE table_name = %s AND wal_tx_size_max >= %s"
+                .formatted(Sql.literal(table), db.countFrom(rows.from(staging, "true"))))
+        > 0;
   }
 
   private long copiesAmongAccepted(StagingSql db, TableDescription staging)

@@ -67,6 +67,14 @@ class ExactCommitTest extends ExactFixture {
   }
 
   @Test
+  void aFeedOfTheSameRowsDoesNotPassForALostInsert() throws Exception {
+    relay.faults.add(Fault.DROP);
+    relay.meanwhile = () -> FIRST.forEach(value -> insertCopies(List.of(value)));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> write(STAGED).task(FIRST).commit());
+    assertRows(FIRST);
+  }
+
+  @Test
   void aCutBeforeTheCommitIsReplayedWithoutFence() throws Exception {
     ExactWrite write = write(HELD, "frame_rows", "2").task(FIRST);
     pools.closeLanes();

@@ -164,8 +164,8 @@ class RepeatedWritesTest extends ExactFixture {
   void eachMarkerOfForeachBatchIsUsedOnce() throws Exception {
     foreach(firstRun(), 0, ROWS);
     CommitHistory run = newRun();
-    foreach(run, 0, List.of(9L));
     commit(write(STAGED).task(List.of(3L, 1L)).task(List.of(2L, 1L)), run, 0, FOREACH_BATCH, 0);
+    foreach(run, 0, List.of(9L));
     foreach(run, 0, ROWS);
     assertRows(ROWS, ROWS, List.of(9L));
   }
@@ -202,6 +202,30 @@ class RepeatedWritesTest extends ExactFixture {
             ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(1L, 1L, 2L, 3L, 4L)));
     assertFalse(more.detail().contains("rename"), more::detail);
     assertRows(ROWS);
+  }
+
+  @Test
+  void writeWithOtherValuesAndAnotherCountIsLeftToTheUser() throws Exception {
+    foreach(firstRun(), 0, ROWS);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(9L)));
+    assertRows(ROWS);
+    Files.delete(alert());
+    CommitHistory run = newRun();
+    foreach(run, 0, List.of(9L));
+    foreach(run, 0, List.of(7L, 8L));
+    foreach(run, 0, ROWS);
+    assertRows(ROWS, List.of(7L, 8L, 9L));
+  }
+
+  @Test
+  void renamedSenderIdDoesNotHideTheEarlierWrite() throws Exception {
+    foreach(firstRun(), 7, ROWS);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 8, ROWS));
+    skipAlert();
+    CommitHistory run = newRun();
+    foreach(run, 8, ROWS);
+    foreach(run, 9, OTHERS);
+    assertRows(ROWS, OTHERS);
   }
 
   @Test
