@@ -21,15 +21,15 @@ from pathlib import Path
 from integration.proofs import workload
 from integration.proofs.appends import judge
 from integration.proofs.appends.commits import CommitRelay
+from integration.proofs.kills import copies
 from integration.proofs.kills.application import Application
 from integration.proofs.kills.stream import Stream
 from integration.proofs.runner import NEW_YORK, Run
-from questdb_sf.sender import Sender
 from tests.harness.remote import CallFailed
 from tests.harness.reports import say, short
 from tests.harness.server import ServerProcess
 from tests.harness.spark import files_logged, shared_settings
-from tests.harness.waiting import PATIENCE_SECONDS, eventually
+from tests.harness.waiting import eventually
 
 _HELD_ROWS, _STAGED_ROWS = 100, 4000
 _SETTINGS = {
@@ -190,12 +190,9 @@ class _Kills:
             stream.add(1)
 
     def _copy(self, ids: Callable[[_ExactStream], range]) -> None:
-        with Sender(f"ws::addr={self._server.addr};") as other:
-            for stream in self._streams:
-                rows = workload.arrow(ids(stream))
-                other.write(rows, table=stream.table, timestamp="ts", symbols=["sym"])
-                stream.expected.update(ids(stream))
-            assert other.drain(PATIENCE_SECONDS), "the copies were not acknowledged"
+        copies.store(self._server.addr, {stream.table: ids(stream) for stream in self._streams})
+        for stream in self._streams:
+            stream.expected.update(ids(stream))
 
     def _catch_commits(self) -> None:
         def copied(stream: _ExactStream) -> range:

@@ -25,7 +25,7 @@ WARNINGS = (
     ("copied IDs", "ROW_ID_COPIED", r"read from this table"),
     ("clock change", "AMBIGUOUS_LOCAL_TIME", ""),
     ("omitted column", "COLUMNS_OMITTED", ""),
-    ("repeated batch", "DELETED_ROWS_MAY_RETURN", r"Micro-batch \d+"),
+    ("repeated batch", "DELETED_ROWS_MAY_RETURN", r"[Mm]icro-batch \d+"),
     ("repair", "DELETED_ROWS_MAY_RETURN", r"repair"),
     ("merged keys", "ROWS_MERGED", r"% of a task's rows"),
     ("changed survivors", "REPAIR_MAY_DIFFER", r"surviving rows of .* differ"),

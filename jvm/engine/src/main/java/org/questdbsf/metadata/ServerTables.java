@@ -181,7 +181,9 @@ public final class ServerTables {
       boolean denied = e.kind() == ConnectFailure.Kind.AUTH;
       String advice = "Check addr, and that the server is running";
       if (denied) {
-        advice = "Check username and password, or token, and the user's permissions";
+        advice =
+            "Check username and password, or token, including any trailing whitespace, and the"
+                + " user's permissions";
       } else if (e.getCause() instanceof SqlFailure cause && cause.isNoSql()) {
         advice = "Check addr and sql_path";
       }

@@ -28,7 +28,7 @@ public record AppendKey(Kind kind, String stream, long batch, long writer, long 
   }
 
   /** Names the write at the start of a sentence. */
-  String describe() {
+  public String describe() {
     return switch (kind) {
       case PLAIN -> "The append";
       case SINK -> "Micro-batch " + batch;

@@ -35,6 +35,9 @@ public final class BatchHistory {
   /** The alerts whose answers a write has followed. */
   final Set<String> answeredAlerts = ConcurrentHashMap.newKeySet();
 
+  /** The tables that get rows again which were stored, and have since been removed. */
+  final Set<String> restoredTables = ConcurrentHashMap.newKeySet();
+
   volatile boolean isCheckpointChecked;
   volatile boolean mayBeRepeated;
 
@@ -50,6 +53,13 @@ public final class BatchHistory {
   public void forgetAnswers() {
     answeredAlerts.forEach(alert -> alerts.clear(alert));
     answeredAlerts.clear();
+  }
+
+  /** Returns the tables whose removed rows were sent again since the last call. */
+  public List<String> takeRestoredTables() {
+    List<String> taken = restoredTables.stream().sorted().toList();
+    taken.forEach(restoredTables::remove);
+    return taken;
   }
 
   /** The history of a write with a {@code txnVersion}, which any other process may have made. */

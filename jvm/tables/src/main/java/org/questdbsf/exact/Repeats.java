@@ -232,6 +232,9 @@ final class Repeats {
       found = Presence.UNKNOWN; // the stored rows have other values
     }
     if (found == Presence.NONE || found == Presence.EMPTY_TABLE) {
+      if (isCommitted) {
+        history.restoredTables.add(part.table());
+      }
       return cancel(marker);
     }
     // The rows that are there might be those of another write of this run.

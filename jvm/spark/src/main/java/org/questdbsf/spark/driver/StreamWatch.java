@@ -240,7 +240,8 @@ final class StreamWatch {
   /** See {@link RemovalCheck}. */
   void checkRemovals(WriteRun run, List<String> written) {
     try {
-      if (removals != null && !run.replacesRows && !written.isEmpty()) {
+      boolean hasMarkers = run.settings().holdsAllRows();
+      if (removals != null && !run.replacesRows && !hasMarkers && !written.isEmpty()) {
         ConnectSettings settings = run.settings().config().connectSettings();
         removals.check(run.microBatch(context), settings, run.options().target(), written);
       }

@@ -9,6 +9,8 @@ import org.apache.spark.SparkContext;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.Warning;
+import org.questdbsf.error.WarningCode;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.exact.ExactAppend;
@@ -164,6 +166,7 @@ final class ExactCommit {
     hasCommitted = true;
     try (rows) {
       long skipped = append.run();
+      history.takeRestoredTables().forEach(table -> warnOfRestoredRows(registry, table));
       if (skipped > 0) {
         LOG.info(
             "{}: {} rows were not sent again, because an earlier attempt has stored them.",
@@ -185,6 +188,18 @@ final class ExactCommit {
       if ((rows.mayHaveStaged() || hadRetries) && !append.keepsStagingTables()) {
         dropStagingTables();
       }
+    }
+  }
+
+  /** The stream's {@code RemovalCheck} warns for other writes, without the markers' evidence. */
+  private void warnOfRestoredRows(QueryRegistry registry, String table) {
+    if (run.settings().holdsAllRows()) {
+      registry.warn(
+          run,
+          new Warning(
+              WarningCode.DELETED_ROWS_MAY_RETURN,
+              "%s was stored in table '%s' again, because the rows of its first attempt had been removed. If they must stay removed, repeat that DELETE or overwrite. It then applies to newer rows too."
+                  .formatted(key.describe(), table)));
     }
   }
 

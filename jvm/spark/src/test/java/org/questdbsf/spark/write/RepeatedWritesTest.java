@@ -23,6 +23,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.ledger.CommitHistory;
 import org.questdbsf.spark.write.CommitRelay.Fault;
 
@@ -101,9 +102,13 @@ class RepeatedWritesTest extends ExactFixture {
     insertCopies(OTHERS);
     sink(firstRun(), 0, ROWS);
     delete("v = 8");
-    assertEquals(ROWS.size(), sink(newRun(), 0, ROWS));
+    CommitHistory skipping = newRun();
+    assertEquals(ROWS.size(), sink(skipping, 0, ROWS));
+    assertEquals(List.of(), skipping.of(0).history().takeRestoredTables());
     delete("v < 5");
-    assertEquals(0, sink(newRun(), 0, ROWS));
+    CommitHistory sending = newRun();
+    assertEquals(0, sink(sending, 0, ROWS));
+    assertEquals(List.of(Names.fold(table)), sending.of(0).history().takeRestoredTables());
     assertRows(ROWS, OTHERS.subList(0, 3));
   }
 
