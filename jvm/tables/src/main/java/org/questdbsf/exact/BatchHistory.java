@@ -18,6 +18,12 @@ public final class BatchHistory {
   /** Whether an earlier attempt may have stored rows without a marker. */
   final boolean mayBeUnmarked;
 
+  /** For a write with a {@code txnVersion} in {@code foreachBatch}; otherwise null. */
+  BatchHistory enclosing;
+
+  /** The key that such a write would have without its {@code txnVersion}. */
+  AppendKey enclosingKey;
+
   /** The attempts of this run, apart from those that have ended in doubt. */
   final Set<Long> ownAttempts = ConcurrentHashMap.newKeySet();
 
@@ -63,8 +69,18 @@ public final class BatchHistory {
   }
 
   /** The history of a write with a {@code txnVersion}, which any other process may have made. */
-  public BatchHistory ofVersion() {
-    return new BatchHistory(/* mayBeRepeated= */ true, /* mayBeUnmarked= */ false, alerts);
+  public BatchHistory ofVersion(AppendKey withoutVersion) {
+    var history = new BatchHistory(/* mayBeRepeated= */ true, /* mayBeUnmarked= */ false, alerts);
+    if (withoutVersion.stream() != null) {
+      history.enclosing = this;
+      history.enclosingKey = withoutVersion;
+    }
+    return history;
+  }
+
+  /** Whether a marker is of an earlier run, and stands for no write of this one. */
+  synchronized boolean isUnclaimed(Marker marker) {
+    return !ownAttempts.contains(marker.attempt()) && !used.contains(marker.id());
   }
 
   /**

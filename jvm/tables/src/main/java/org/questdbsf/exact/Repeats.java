@@ -21,8 +21,8 @@ final class Repeats {
       "an earlier attempt may have left no marker, because it used an earlier release, created the"
           + " table, or began over a day ago";
   private static final String CHANGED =
-      "an earlier attempt had a write with another sender_id or number of rows, as happens if the"
-          + " code or a joined table has changed";
+      "an earlier attempt had a write with other options or another number of rows, as happens if"
+          + " the code or a joined table has changed";
 
   /** Compares a part with its table. */
   @FunctionalInterface
@@ -124,7 +124,7 @@ final class Repeats {
     Marker same = unused.stream().filter(marker -> marker.hasRowsOf(part)).findFirst().orElse(null);
     Marker match = same != null ? same : similar(part, unused);
     if (match == null) {
-      return ofAllWriters.isEmpty()
+      return ofAllWriters.isEmpty() && !hasMarkerWithoutVersion(part)
           ? history.mayBeUnmarked && isStoredUnmarked(part, UNMARKED)
           : isStoredUnmarked(part, CHANGED) || isStoredUnrecognized(part, unused);
     }
@@ -146,11 +146,20 @@ final class Repeats {
    * The marker of what may be this write with other values, as from {@code uuid()} or the clock.
    */
   private Marker similar(Part part, List<Marker> unused) {
-    boolean isNamed = key.kind() != AppendKey.Kind.FOREACH_BATCH || hasName(unused);
+    boolean isOnlyWrite = key.kind() != AppendKey.Kind.FOREACH_BATCH;
     return unused.stream()
         .filter(marker -> marker.rows() == part.rows())
         .findFirst()
-        .orElse(isNamed && !unused.isEmpty() ? unused.get(0) : null);
+        .orElse(isOnlyWrite && !unused.isEmpty() ? unused.get(0) : null);
+  }
+
+  /** Whether an earlier attempt of the function has written to the table without a txnVersion. */
+  private boolean hasMarkerWithoutVersion(Part part) throws SqlFailure, InterruptedException {
+    BatchHistory batch = history.enclosing;
+    return batch != null
+        && batch.mayBeRepeated
+        && markers.readCommits(MarkerTables.ofBatch(history.enclosingKey)).stream()
+            .anyMatch(marker -> marker.table().equals(part.table()) && batch.isUnclaimed(marker));
   }
 
   private boolean hasName(List<Marker> unused) {
@@ -161,7 +170,6 @@ final class Repeats {
   private boolean isOnlyWriteOfName(Part part, List<Marker> unused) {
     return hasName(unused)
         && unused.size() == 1
-        && unused.get(0).rows() == part.rows()
         && !history.writers.contains(writerOf(part))
         && history.alerts != null
         && history.alerts.choice(alertName(part)) == Alerts.Choice.NOT_RAISED;
@@ -187,11 +195,12 @@ final class Repeats {
                 part.rows(),
                 part.table(),
                 match.rows(),
-                key.kind() == AppendKey.Kind.VERSION
+                key.kind() == AppendKey.Kind.VERSION || key.writer() != 0
                     ? ""
                     : " To let the connector recognize such writes in later micro-batches, give"
                         + " each its own sender_id.");
-    return userSkips(alertName(part), problem, outcomes.proves(match));
+    return userSkips(
+        alertName(part), problem, match.rows() == part.rows() && outcomes.proves(match));
   }
 
   private boolean isStoredUnmarked(Part part, String cause)
@@ -212,7 +221,7 @@ final class Repeats {
     for (Marker marker : unused) {
       if (outcomes.proves(marker)) {
         String problem =
-            "%s has %s rows for table '%s'. An earlier attempt has stored a write of %s rows with other values. If the code or a joined table has changed, the table has outdated rows of this write; delete them first. If that was another write, give each write its own sender_id."
+            "%s has %s rows for table '%s'. An earlier attempt has stored a write of %s rows with other values. If the code or a joined table has changed, those are outdated rows of this write. If that was another write, give each write its own sender_id."
                 .formatted(key.describe(), part.rows(), part.table(), marker.rows());
         String alert = "%s-%x".formatted(key.batch(), FrameHash.of(part.table()));
         return userSkips(alert, problem, /* maySkip= */ false);
@@ -232,9 +241,6 @@ final class Repeats {
       found = Presence.UNKNOWN; // the stored rows have other values
     }
     if (found == Presence.NONE || found == Presence.EMPTY_TABLE) {
-      if (isCommitted) {
-        history.restoredTables.add(part.table());
-      }
       return cancel(marker);
     }
     // The rows that are there might be those of another write of this run.
@@ -253,6 +259,9 @@ final class Repeats {
   private boolean cancel(Marker marker) throws SqlFailure, InterruptedException {
     markers.record(key, marker.as(Marker.State.VOID));
     markers.forgetCount(marker.table());
+    if (marker.state() == Marker.State.COMMITTED) {
+      history.restoredTables.add(marker.table());
+    }
     return false;
   }
 

@@ -95,8 +95,8 @@ public final class BatchJob {
     }
     registry.register(session, run);
     run.batchBegins(context);
-    if (staged != null && staged.write().request().isCreation() && run.watch != null) {
-      run.watch.commits.writesUnmarked();
+    if (staged != null && staged.write().request().isCreation()) {
+      run.writesUnmarked();
     }
     context.setLocalProperty(WRITE_ID, run.queryId());
     run.begin();

@@ -91,10 +91,7 @@ final class StreamWatch {
     this.checks = files.map(this::newChecks).orElse(null);
     this.removals = files.map(this::newRemovalCheck).orElse(null);
     this.commits =
-        new CommitHistory(
-            files.orElse(null),
-            registry.clock(),
-            () -> status.query().flatMap(Streams::triggerBegan));
+        new CommitHistory(files.orElse(null), () -> status.query().flatMap(Streams::triggerBegan));
     if (checks != null) {
       openLedger();
     }

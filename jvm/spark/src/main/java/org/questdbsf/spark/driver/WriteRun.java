@@ -156,6 +156,13 @@ public final class WriteRun {
         : Optional.empty();
   }
 
+  /** See {@link CommitHistory#writesUnmarked}. */
+  public void writesUnmarked() {
+    if (watch != null) {
+      watch.commits.writesUnmarked();
+    }
+  }
+
   /** Queues an event about this write. Any thread. */
   void post(BiConsumer<DriverState, WriteState> event) {
     registry.loop.post(driver -> event.accept(driver, state));

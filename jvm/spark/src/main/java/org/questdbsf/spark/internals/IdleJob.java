@@ -21,6 +21,7 @@ import org.apache.spark.scheduler.JobSubmitted;
 import org.apache.spark.scheduler.JobSucceeded$;
 import org.apache.spark.scheduler.SparkListenerJobEnd;
 import org.apache.spark.storage.StorageLevel;
+import org.apache.spark.util.CallSite;
 import org.questdbsf.runtime.Clock;
 import scala.Function2;
 import scala.Option;
@@ -98,7 +99,7 @@ public final class IdleJob {
                   new NoRows(context, job),
                   new NoTask(),
                   new int[0],
-                  context.getCallSite(),
+                  new CallSite(description, context.getCallSite().longForm()),
                   job.new Listener(),
                   JobArtifactSet.getActiveOrDefault(context),
                   properties);

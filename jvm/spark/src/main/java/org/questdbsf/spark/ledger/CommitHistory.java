@@ -9,7 +9,6 @@ import org.questdbsf.exact.Alerts;
 import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.exact.MarkerTables;
 import org.questdbsf.qwp.frame.FrameHash;
-import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
@@ -30,10 +29,11 @@ public final class CommitHistory {
   public record Batch(long number, long input, BatchHistory history) {}
 
   @Nullable private final LedgerFiles files;
-  private final Clock clock;
   private final Supplier<Optional<Long>> triggerBegan;
   private Batch current; // null before the first write
   private LedgerStorage.BatchPlan currentPlan;
+  private boolean isEndless; // the file says that any micro-batch may lack markers
+  private boolean hasWrittenUnmarked; // since the current micro-batch began
 
   /**
    * Touches no file.
@@ -41,10 +41,8 @@ public final class CommitHistory {
    * @param files null if the checkpoint is unknown
    * @param triggerBegan gives the time at which Spark began its current trigger, in epoch millis
    */
-  public CommitHistory(
-      @Nullable LedgerFiles files, Clock clock, Supplier<Optional<Long>> triggerBegan) {
+  public CommitHistory(@Nullable LedgerFiles files, Supplier<Optional<Long>> triggerBegan) {
     this.files = files;
-    this.clock = clock;
     this.triggerBegan = triggerBegan;
   }
 
@@ -59,6 +57,12 @@ public final class CommitHistory {
       current.history.forgetAnswers();
     }
     LedgerStorage.BatchPlan plan = planOf(number);
+    if (!isFirst) {
+      if (isEndless && !hasWrittenUnmarked && plan.atMillis() != null) {
+        saveSince(plan.atMillis());
+      }
+      hasWrittenUnmarked = false;
+    }
     Long start =
         (!isFirst && current.number == number - 1 ? currentPlan : planOf(number - 1))
             .offsetsChecksum();
@@ -74,10 +78,14 @@ public final class CommitHistory {
     return current;
   }
 
-  /** Records that the current micro-batch creates a table with its rows, which leaves no marker. */
+  /**
+   * Records that a write leaves no marker of its micro-batch, because it creates its table or has a
+   * {@code txnVersion}. That holds until a micro-batch has had no such write.
+   */
   public synchronized void writesUnmarked() {
-    if (files != null) {
-      saveSince(clock.epochMillis() + 1);
+    hasWrittenUnmarked = true;
+    if (files != null && !isEndless) {
+      saveSince(Long.MAX_VALUE);
     }
   }
 
@@ -96,6 +104,7 @@ public final class CommitHistory {
     }
     long began = triggerBegan.get().orElse(plannedAt);
     long since = loadSince().orElseGet(() -> saveSince(began));
+    isEndless = since == Long.MAX_VALUE;
     return plannedAt < began
         && (plannedAt < since || began - plannedAt > MarkerTables.DOUBT_RETENTION.toMillis());
   }
@@ -110,6 +119,7 @@ public final class CommitHistory {
   }
 
   private long saveSince(long millis) {
+    isEndless = millis == Long.MAX_VALUE;
     try {
       files.write(SINCE, millis + "\n", /* createIfMissing= */ true);
     } catch (IOException e) {

@@ -47,7 +47,7 @@ record OutcomeAlerts(LedgerFiles files) implements Alerts {
                 maySkip
                     ? " If they are all stored, rename that file to %s instead, and restart."
                         .formatted(skip(name))
-                    : "");
+                    : " Stored rows that you remove before the restart are not duplicated.");
     try {
       files.write(alert(name), text + "\n", /* createIfMissing= */ true);
       files.delete(skip(name));

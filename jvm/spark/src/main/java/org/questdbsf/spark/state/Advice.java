@@ -167,11 +167,14 @@ public final class Advice {
     String forForeignError =
         "This is not the sink's error. Find its stack trace in the driver log, and fix"
             + " the cause.";
-    String advice =
-        failure.advice() != null
-            ? failure.advice()
-            : fixFor(leadingCode(failure.cause()), forForeignError)
-                + howToRepeat(failure, isStream);
+    Optional<ErrorCode> code = leadingCode(failure.cause());
+    String advice = failure.advice();
+    if (advice == null) {
+      advice =
+          code.orElse(null) == ErrorCode.OUTCOME_UNKNOWN
+              ? "Follow the message before you repeat the write." // each case has its own step
+              : fixFor(code, forForeignError) + howToRepeat(failure, isStream);
+    }
     if (isStream && failure.table() != null) {
       advice += " A restart repeats the stream's unfinished micro-batch, including all its writes.";
     }
@@ -180,9 +183,6 @@ public final class Advice {
 
   /** Says how to repeat the failed write or stream, and what that may duplicate. */
   private static String howToRepeat(WriteFailure failure, boolean isStream) {
-    if (leadingCode(failure.cause()).orElse(null) == ErrorCode.OUTCOME_UNKNOWN) {
-      return ""; // the code's own fix says whether to repeat the write
-    }
     String repeat =
         isStream ? " Then restart from the same checkpoint." : " Then run the write again.";
     if (failure.table() == null) {

@@ -87,8 +87,9 @@ final class ExactCommit {
               history = batch.history();
             });
     if (options.isSet(SfOption.TXN_VERSION)) {
+      history = history.ofVersion(key);
       key = AppendKey.ofVersion(options.get(SfOption.TXN_APP_ID), ExactWrites.version(options));
-      history = history.ofVersion();
+      run.writesUnmarked();
     }
   }
 

@@ -104,7 +104,7 @@ abstract class ExactFixture extends WithTestServer {
   CommitHistory newRun() throws IOException {
     long began = ++millis;
     return new CommitHistory(
-        new LedgerFiles(checkpoint.toString(), HADOOP), pools.clock(), () -> Optional.of(began));
+        new LedgerFiles(checkpoint.toString(), HADOOP), () -> Optional.of(began));
   }
 
   long commit(ExactWrite write, CommitHistory run, long batch, AppendKey.Kind kind, long writer)

@@ -234,6 +234,49 @@ class RepeatedWritesTest extends ExactFixture {
   }
 
   @Test
+  void namedWriteThatHasGrownCannotBeSkipped() throws Exception {
+    foreach(firstRun(), 7, List.of(1L, 2L));
+    SfException error = assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 7, ROWS));
+    assertFalse(error.detail().contains("rename"), error::detail);
+    delete("v < 100");
+    foreach(newRun(), 7, ROWS);
+    assertRows(ROWS);
+  }
+
+  private void versioned(CommitHistory run, long batch) throws Exception {
+    CommitHistory.Batch known = run.of(batch);
+    AppendKey plain = new AppendKey(FOREACH_BATCH, stream, batch, 0, known.input());
+    run.writesUnmarked();
+    write(HELD)
+        .task(ROWS)
+        .commit(AppendKey.ofVersion(stream, batch), known.history().ofVersion(plain));
+  }
+
+  @Test
+  void addingAVersionDoesNotHideTheEarlierWrite() throws Exception {
+    foreach(firstRun(), 0, ROWS);
+    for (int restart = 0; restart < 2; restart++) {
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> versioned(newRun(), 0));
+    }
+    skipAlert();
+    versioned(newRun(), 0);
+    assertRows(ROWS);
+  }
+
+  @Test
+  void removingAVersionDoesNotHideTheEarlierWrite() throws Exception {
+    versioned(firstRun(), 0);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, ROWS));
+    skipAlert();
+    CommitHistory run = newRun();
+    foreach(run, 0, ROWS);
+    plan(1, "b");
+    run.of(1);
+    commit(write(HELD).task(ROWS), newRun(), 1, FOREACH_BATCH, 0);
+    assertRows(ROWS, ROWS);
+  }
+
+  @Test
   void oneAnswerServesTheWritesOfItsAlertUntilTheBatchEnds() throws Exception {
     CommitHistory first = firstRun();
     foreach(first, 0, ROWS);
@@ -274,11 +317,16 @@ class RepeatedWritesTest extends ExactFixture {
   void versionIsSkippedOnlyForTheSameRows() throws Exception {
     BatchHistory none = new BatchHistory(false, false, null);
     for (long version : List.of(2L, 2L, 1L)) {
-      write(HELD).task(ROWS).commit(AppendKey.ofVersion(stream, version), none.ofVersion());
+      write(HELD)
+          .task(ROWS)
+          .commit(AppendKey.ofVersion(stream, version), none.ofVersion(AppendKey.PLAIN));
     }
     assertFails(
         ErrorCode.CONFIG_CONFLICT,
-        () -> write(HELD).task(OTHERS).commit(AppendKey.ofVersion(stream, 2), none.ofVersion()));
+        () ->
+            write(HELD)
+                .task(OTHERS)
+                .commit(AppendKey.ofVersion(stream, 2), none.ofVersion(AppendKey.PLAIN)));
     assertRows(ROWS, ROWS);
   }
 
