@@ -18,6 +18,12 @@ public final class BatchHistory {
   /** Whether an earlier attempt may have stored rows without a marker. */
   final boolean mayBeUnmarked;
 
+  /** For a write with a {@code txnVersion} in {@code foreachBatch}; otherwise null. */
+  BatchHistory enclosing;
+
+  /** The key that such a write would have without its {@code txnVersion}. */
+  AppendKey enclosingKey;
+
   /** The attempts of this run, apart from those that have ended in doubt. */
   final Set<Long> ownAttempts = ConcurrentHashMap.newKeySet();
 
@@ -34,6 +40,9 @@ public final class BatchHistory {
 
   /** The alerts whose answers a write has followed. */
   final Set<String> answeredAlerts = ConcurrentHashMap.newKeySet();
+
+  /** The tables that get rows again which were stored, and have since been removed. */
+  final Set<String> restoredTables = ConcurrentHashMap.newKeySet();
 
   volatile boolean isCheckpointChecked;
   volatile boolean mayBeRepeated;
@@ -52,9 +61,26 @@ public final class BatchHistory {
     answeredAlerts.clear();
   }
 
+  /** Returns the tables whose removed rows were sent again since the last call. */
+  public List<String> takeRestoredTables() {
+    List<String> taken = restoredTables.stream().sorted().toList();
+    taken.forEach(restoredTables::remove);
+    return taken;
+  }
+
   /** The history of a write with a {@code txnVersion}, which any other process may have made. */
-  public BatchHistory ofVersion() {
-    return new BatchHistory(/* mayBeRepeated= */ true, /* mayBeUnmarked= */ false, alerts);
+  public BatchHistory ofVersion(AppendKey withoutVersion) {
+    var history = new BatchHistory(/* mayBeRepeated= */ true, /* mayBeUnmarked= */ false, alerts);
+    if (withoutVersion.stream() != null) {
+      history.enclosing = this;
+      history.enclosingKey = withoutVersion;
+    }
+    return history;
+  }
+
+  /** Whether a marker is of an earlier run, and stands for no write of this one. */
+  synchronized boolean isUnclaimed(Marker marker) {
+    return !ownAttempts.contains(marker.attempt()) && !used.contains(marker.id());
   }
 
   /**

@@ -91,10 +91,7 @@ final class StreamWatch {
     this.checks = files.map(this::newChecks).orElse(null);
     this.removals = files.map(this::newRemovalCheck).orElse(null);
     this.commits =
-        new CommitHistory(
-            files.orElse(null),
-            registry.clock(),
-            () -> status.query().flatMap(Streams::triggerBegan));
+        new CommitHistory(files.orElse(null), () -> status.query().flatMap(Streams::triggerBegan));
     if (checks != null) {
       openLedger();
     }
@@ -240,7 +237,8 @@ final class StreamWatch {
   /** See {@link RemovalCheck}. */
   void checkRemovals(WriteRun run, List<String> written) {
     try {
-      if (removals != null && !run.replacesRows && !written.isEmpty()) {
+      boolean hasMarkers = run.settings().holdsAllRows();
+      if (removals != null && !run.replacesRows && !hasMarkers && !written.isEmpty()) {
         ConnectSettings settings = run.settings().config().connectSettings();
         removals.check(run.microBatch(context), settings, run.options().target(), written);
       }

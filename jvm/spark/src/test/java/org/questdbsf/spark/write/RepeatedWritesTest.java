@@ -23,6 +23,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.ledger.CommitHistory;
 import org.questdbsf.spark.write.CommitRelay.Fault;
 
@@ -101,9 +102,13 @@ class RepeatedWritesTest extends ExactFixture {
     insertCopies(OTHERS);
     sink(firstRun(), 0, ROWS);
     delete("v = 8");
-    assertEquals(ROWS.size(), sink(newRun(), 0, ROWS));
+    CommitHistory skipping = newRun();
+    assertEquals(ROWS.size(), sink(skipping, 0, ROWS));
+    assertEquals(List.of(), skipping.of(0).history().takeRestoredTables());
     delete("v < 5");
-    assertEquals(0, sink(newRun(), 0, ROWS));
+    CommitHistory sending = newRun();
+    assertEquals(0, sink(sending, 0, ROWS));
+    assertEquals(List.of(Names.fold(table)), sending.of(0).history().takeRestoredTables());
     assertRows(ROWS, OTHERS.subList(0, 3));
   }
 
@@ -164,8 +169,8 @@ class RepeatedWritesTest extends ExactFixture {
   void eachMarkerOfForeachBatchIsUsedOnce() throws Exception {
     foreach(firstRun(), 0, ROWS);
     CommitHistory run = newRun();
-    foreach(run, 0, List.of(9L));
     commit(write(STAGED).task(List.of(3L, 1L)).task(List.of(2L, 1L)), run, 0, FOREACH_BATCH, 0);
+    foreach(run, 0, List.of(9L));
     foreach(run, 0, ROWS);
     assertRows(ROWS, ROWS, List.of(9L));
   }
@@ -202,6 +207,73 @@ class RepeatedWritesTest extends ExactFixture {
             ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(1L, 1L, 2L, 3L, 4L)));
     assertFalse(more.detail().contains("rename"), more::detail);
     assertRows(ROWS);
+  }
+
+  @Test
+  void writeWithOtherValuesAndAnotherCountIsLeftToTheUser() throws Exception {
+    foreach(firstRun(), 0, ROWS);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(9L)));
+    assertRows(ROWS);
+    Files.delete(alert());
+    CommitHistory run = newRun();
+    foreach(run, 0, List.of(9L));
+    foreach(run, 0, List.of(7L, 8L));
+    foreach(run, 0, ROWS);
+    assertRows(ROWS, List.of(7L, 8L, 9L));
+  }
+
+  @Test
+  void renamedSenderIdDoesNotHideTheEarlierWrite() throws Exception {
+    foreach(firstRun(), 7, ROWS);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 8, ROWS));
+    skipAlert();
+    CommitHistory run = newRun();
+    foreach(run, 8, ROWS);
+    foreach(run, 9, OTHERS);
+    assertRows(ROWS, OTHERS);
+  }
+
+  @Test
+  void namedWriteThatHasGrownCannotBeSkipped() throws Exception {
+    foreach(firstRun(), 7, List.of(1L, 2L));
+    SfException error = assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 7, ROWS));
+    assertFalse(error.detail().contains("rename"), error::detail);
+    delete("v < 100");
+    foreach(newRun(), 7, ROWS);
+    assertRows(ROWS);
+  }
+
+  private void versioned(CommitHistory run, long batch) throws Exception {
+    CommitHistory.Batch known = run.of(batch);
+    AppendKey plain = new AppendKey(FOREACH_BATCH, stream, batch, 0, known.input());
+    run.writesUnmarked();
+    write(HELD)
+        .task(ROWS)
+        .commit(AppendKey.ofVersion(stream, batch), known.history().ofVersion(plain));
+  }
+
+  @Test
+  void addingAVersionDoesNotHideTheEarlierWrite() throws Exception {
+    foreach(firstRun(), 0, ROWS);
+    for (int restart = 0; restart < 2; restart++) {
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> versioned(newRun(), 0));
+    }
+    skipAlert();
+    versioned(newRun(), 0);
+    assertRows(ROWS);
+  }
+
+  @Test
+  void removingAVersionDoesNotHideTheEarlierWrite() throws Exception {
+    versioned(firstRun(), 0);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, ROWS));
+    skipAlert();
+    CommitHistory run = newRun();
+    foreach(run, 0, ROWS);
+    plan(1, "b");
+    run.of(1);
+    commit(write(HELD).task(ROWS), newRun(), 1, FOREACH_BATCH, 0);
+    assertRows(ROWS, ROWS);
   }
 
   @Test
@@ -245,11 +317,16 @@ class RepeatedWritesTest extends ExactFixture {
   void versionIsSkippedOnlyForTheSameRows() throws Exception {
     BatchHistory none = new BatchHistory(false, false, null);
     for (long version : List.of(2L, 2L, 1L)) {
-      write(HELD).task(ROWS).commit(AppendKey.ofVersion(stream, version), none.ofVersion());
+      write(HELD)
+          .task(ROWS)
+          .commit(AppendKey.ofVersion(stream, version), none.ofVersion(AppendKey.PLAIN));
     }
     assertFails(
         ErrorCode.CONFIG_CONFLICT,
-        () -> write(HELD).task(OTHERS).commit(AppendKey.ofVersion(stream, 2), none.ofVersion()));
+        () ->
+            write(HELD)
+                .task(OTHERS)
+                .commit(AppendKey.ofVersion(stream, 2), none.ofVersion(AppendKey.PLAIN)));
     assertRows(ROWS, ROWS);
   }
 
