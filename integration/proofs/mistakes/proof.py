@@ -19,7 +19,15 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from integration.proofs.mistakes import advice, decoders, kafka_tables, stories, streams, values
+from integration.proofs.mistakes import (
+    advice,
+    decoders,
+    kafka_tables,
+    stories,
+    streams,
+    times,
+    values,
+)
 from integration.proofs.mistakes.bench import Bench, bench
 from integration.proofs.mistakes.cures import ALL, CURES
 from integration.proofs.mistakes.follow import follow
@@ -286,6 +294,10 @@ def _follow_cures(run: Run, spark: Any) -> None:
     trials |= {
         (name, "batch"): partial(stories.tell, story, *place, log)
         for name, story in (stories.ALL | kafka_tables.ALL).items()
+    }
+    trials |= {
+        (name, "batch"): partial(stories.tell, story, *place, log)
+        for name, story in times.ALL.items()
     }
     trials |= {
         (name, "streams"): partial(stories.tell, story, *place, log)

@@ -287,26 +287,6 @@ def _derived_overwrite(scene: Scene) -> str:
     return message
 
 
-def _repeated_hour(scene: Scene) -> str:
-    scene.sql("DROP TABLE {}")
-    spark = scene.spark.newSession()
-
-    def load(kind: str, *times: str, **options: str) -> None:
-        lines = [(f'{{"ts": "2026-04-05 {time}", "id": 0, "v": 1}}',) for time in times]
-        options |= {"json_column": "value", "json_schema": f"ts {kind}, id LONG, v LONG"}
-        feed = spark.createDataFrame(lines, "value STRING")
-        scene.save(feed, "append", create_table="on", dedup_keys="id", **options)
-
-    load("TIMESTAMP_NTZ", "01:30", "02:30", "02:30", "03:30", ntz_zone="Australia/Sydney")
-    message = scene.warning("A clock change repeats")
-    spark.conf.set("spark.sql.session.timeZone", re.findall(r"timeZone to ([\w/]+)", message)[0])
-    load("TIMESTAMP", "01:30", "02:30+11:00", "02:30+10:00", "03:30")
-    hours = scene.sql("SELECT hour(ts) FROM {}")
-    assert [row[0] for row in hours] == [14, 15, 16, 17], hours
-    assert "is ambiguous" in error_of(lambda: load("TIMESTAMP", "02:30"))
-    return message
-
-
 def _merge_with_schema_evolution(scene: Scene) -> str:
     scene.sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, id)")
     source = "(SELECT TIMESTAMP '2026-01-02 12:00:00Z' ts, 0L id, 5L v, 'new' note)"
@@ -343,7 +323,6 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "an append of copied row IDs": _copied_ids,
     "repeated row IDs": _repeated_ids,
     "derived rows in a selective overwrite": _derived_overwrite,
-    "a repeated hour": _repeated_hour,
 }
 
 

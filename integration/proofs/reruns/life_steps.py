@@ -125,9 +125,8 @@ class Script:
             )
             query, options = (
                 sql.select(rows, more, self._design),
-                f", ntz_zone={self._design.zone!r}",
+                f", ntz_zone={self._design.zone!r}, allow='AMBIGUOUS_LOCAL_TIME'",
             )
-            self._require("clock change", any(map(self._is_ambiguous, rows)))
             rows = [row._replace(ts=self._occurrence(row, 0)) for row in rows]
         self._save_append(query, rows, options, is_atomic=way == "atomic" or self._has_ids)
 
@@ -148,9 +147,6 @@ class Script:
 
     def _occurrence(self, row: Reading, fold: int) -> int:
         return micros(self._design.local(row.ts).replace(fold=fold))
-
-    def _is_ambiguous(self, row: Reading) -> bool:
-        return self._occurrence(row, 0) != self._occurrence(row, 1)
 
     def _save_append(self, query: str, rows: list[Reading], options: str, is_atomic: bool) -> None:
         if is_atomic:

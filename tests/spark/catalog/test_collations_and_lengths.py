@@ -10,7 +10,6 @@ from questdb_sf import dead_letters
 from tests.harness.relay import Relay
 from tests.harness.spark import end_writes, time_zone
 from tests.harness.waiting import eventually
-from tests.harness.warning_codes import logged
 
 pytestmark = pytest.mark.spark
 
@@ -106,14 +105,18 @@ def test_the_letters_of_a_write_without_the_record_are_replayed_without_it(
     server.assert_rows(table, "kind, v", [["a", 300], ["bcde", 300]])
 
 
-def test_a_collation_decides_what_is_equal(spark, sql, save, server, spark_log):
+def test_a_collation_decides_what_is_equal(spark, sql, save, server, table):
     rows = "SELECT now() ts, explode(array('Oslo', 'OSLO', 'bergen')) city"
     if spark.version < "4":
         sql("CREATE TABLE @ (ts TIMESTAMP, city VARCHAR(9))")
         server.sql(f"UPDATE {RECORD} SET spark_type = 'STRING COLLATE UTF8_LCASE'")
         sql(f"INSERT INTO @ {rows}")
-        assert sql("SELECT city FROM @ WHERE city = 'Oslo'") == [("Oslo",)]
-        assert logged(spark_log(), "COLLATION_UNSUPPORTED")
+        for statement in ("SELECT count(*) FROM @", "DELETE FROM @"):
+            with pytest.raises(Exception, match=r"TYPE_UNSUPPORTED.*column_types='city VARCHAR'"):
+                sql(f"{statement} WHERE city = 'Oslo'")
+        assert sql("SELECT count(ts) FROM @") == [(3,)]
+        read = spark.read.load(table, "questdb-sf", addr=server.addr, column_types="city VARCHAR")
+        assert read.where("city = 'Oslo'").count() == 1
         return
     collated = spark.sql(rows).selectExpr("ts", "city COLLATE UTF8_LCASE AS city")
     save(collated, create_table="on", symbols="city")
@@ -139,12 +142,12 @@ def test_a_damaged_entry_is_named(spark, sql, save, server, table):
     sql("DROP TABLE @")
 
 
-def test_a_write_says_that_the_record_is_gone(sql, server, spark_log):
+def test_a_write_is_rejected_once_the_record_is_gone(sql, server):
     sql(f"CREATE TABLE @ AS SELECT {TIMES}")
-    assert not logged(spark_log(), "SPARK_TYPE_NOT_RECORDED")
     server.sql(f"DROP TABLE {RECORD}")
-    sql(f"INSERT INTO @ SELECT {TIMES}")
-    assert "column_types='due DATE'" in "".join(logged(spark_log(), "SPARK_TYPE_NOT_RECORDED"))
+    with pytest.raises(Exception, match=r"CONFIG_MISSING.*ntz_zone=UTC"):
+        sql(f"INSERT INTO @ SELECT {TIMES}")
+    assert sql("SELECT count(*) FROM @") == [(1,)]
 
 
 def test_a_time_among_days_names_the_cure(spark, sql, save, server, table):

@@ -93,9 +93,8 @@ def test_types_come_back(spark, server, table, write, request, nanos) -> None:
 def test_only_new_time_columns_are_recorded(server, table, write) -> None:
     write(TS, "now() AS old", "id")
     write(TS, DAY, record_types="off")
-    write(
-        TS, DAY, "DATE '2024-01-01' AS old", "current_date() AS text", column_types="text VARCHAR"
-    )
+    dates = (DAY, "DATE '2024-01-01' AS old", "current_date() AS text")
+    write(TS, *dates, column_types="text VARCHAR", ntz_zone="UTC")
     assert not has_record(server)
 
     server.sql(f"ALTER TABLE {table} ADD COLUMN by_hand TIMESTAMP")
@@ -105,7 +104,7 @@ def test_only_new_time_columns_are_recorded(server, table, write) -> None:
         "current_date() AS Millis",
         "named_struct('due', current_date()) AS s",
         "localtimestamp() AS `max(t)`",
-        column_types="millis DATE",
+        column_types="millis DATE, by_hand TIMESTAMP",
         unsupported="flatten",
         column_names="clean",
     )

@@ -20,7 +20,6 @@ MISTAKES = (
     "ROWS_MERGED",
     "NEW_JSON_FIELDS",
     "OPTION_IGNORED",
-    "AMBIGUOUS_LOCAL_TIME",
     "BLANK_MESSAGES",
     "ROW_ID_COPIED",
 )
@@ -232,7 +231,7 @@ def test_a_zone_applies_once_the_field_has_none(spark, server, table, options, w
     assert stored(server, table, "ts") == [[at()], ["2026-01-01T15:00:00.000000Z"]]
 
 
-def test_blank_input_and_a_clock_change_warn(spark, server, table, options, warned):
+def test_blank_input_warns(spark, server, table, options, warned):
     options |= {"json_column": "value", "json_schema": "ts TIMESTAMP_NTZ", "json_rows": "$"}
     options |= {"ntz_zone": "Australia/Sydney"}
     twice = '[{"ts": "2026-04-05 02:30"}]'
@@ -246,9 +245,7 @@ def test_blank_input_and_a_clock_change_warn(spark, server, table, options, warn
     for _ in range(2):
         append(lines("", twice), options)
     append(lines(" ", None), options)
-    repeated, again, blank = warned()
-    assert again == repeated
-    assert "from 2026-04-05T02:00 to 2026-04-05T03:00 in Australia/Sydney" in repeated
+    (blank,) = warned()
     assert "blank (1)" in blank
     with pytest.raises(Exception, match=r"VALUE_INVALID.*blank, so it would remove 2 rows"):
         lines("").write.save(None, "questdb-sf", "overwrite", allow_truncate="on", **options)

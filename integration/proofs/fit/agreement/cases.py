@@ -132,7 +132,8 @@ def _epochs() -> Iterator[Series]:
     for kind in ("TIMESTAMP", "TIMESTAMP_NS"):
         name = f"epoch_{kind.lower()}"
         yield Series(PLAIN, name, kind, _LONG, numbers, json="TIMESTAMP")
-        yield Series(Table(name), DESIGNATED, kind, _LONG, numbers, json="TIMESTAMP")
+        # Without a unit, 0 is the only small number that the sink takes as a designated timestamp.
+        yield Series(Table(name), DESIGNATED, kind, _LONG, [*numbers[:-1], 0], json="TIMESTAMP")
         millis = [_SECONDS * 1000 + 1, 5]
         yield Series(PLAIN, f"{name}_ms", kind, _LONG, millis, json="TIMESTAMP", unit="ms")
 

@@ -196,8 +196,8 @@ class OptionFields:
 
     ntz_zone: str | None = None
     """Time zone used to convert TimestampNTZ values. A column with a recorded type keeps its
-    recorded time zone. A timestamp in a daylight saving gap is rejected, and an ambiguous
-    timestamp resolves to the earlier instant, with a warning if it is the designated timestamp.
+    recorded time zone. Outside a UTC session, [dates and local
+    times](types.md#dates-and-time-zones) for any other timestamp column need this option.
     Default: UTC.
     """
 
@@ -564,6 +564,11 @@ class OptionFields:
     max_name_len: int | None = None
     """Maximum length of table and column names in UTF-8 bytes. A value above 127 is reduced to
     127, with a warning in the log. Default: 127.
+    """
+
+    allow: str | Sequence[str] | None = None
+    """Error codes of the [rules](errors.md#rules-that-allow-lifts) to lift, if the rejected
+    result is what you intend. Adds to the catalog's list.
     """
 
     ignore_warnings: str | Sequence[str] | None = None

@@ -31,15 +31,10 @@ public record ClockChange(ZoneId zone, ZoneOffsetTransition transition, boolean 
     return transition.isOverlap();
   }
 
-  /** Names the change, and says what it does to the rows. */
+  /** Names a change that {@link #repeats}, and says what it does to the rows. */
   public String describe() {
     LocalDateTime before = transition.getDateTimeBefore();
     LocalDateTime after = transition.getDateTimeAfter();
-    if (!repeats()) {
-      return ("A clock change skips the local times from %s to %s in %s, so rows with such a"
-              + " designated timestamp were rejected.")
-          .formatted(before, after, zone);
-    }
     return ("A clock change repeats the local times from %s to %s in %s, so the designated"
             + " timestamp of some rows is ambiguous. Both occurrences get the same timestamp, so"
             + " rows are misplaced by %s minutes, and replace each other if their deduplication"

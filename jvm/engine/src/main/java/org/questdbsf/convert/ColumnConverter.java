@@ -406,6 +406,19 @@ public final class ColumnConverter {
                           + " timestamp_units",
                       "give it as a time")));
     }
+    String form = unitGiven ? null : DateDigits.formOf(number);
+    if (form != null) {
+      throw invalid(
+          "value %s looks like a date of the form %s, and its unit is not set; %s"
+              .formatted(
+                  number,
+                  form,
+                  remedy(
+                      "parse it with to_timestamp(string(...), '%s'), or, if it counts from 1970,"
+                              .formatted(form)
+                          + " give its unit in timestamp_units",
+                      "give it as a time")));
+    }
     if (TimeValues.isAfter9999(number, numberUnit)) {
       throw invalid(
           "value %s in %s is a time after the year 9999; %s"

@@ -204,8 +204,10 @@ public enum ErrorCode {
       "TODO advice for COLUMNS_OMITTED."),
 
   AMBIGUOUS_LOCAL_TIME(
-      "TODO AMBIGUOUS_LOCAL_TIME.",
-      "TODO advice for AMBIGUOUS_LOCAL_TIME."),
+      "A clock change repeats the local time of a designated timestamp. In a table with"
+          + " deduplication keys, the rows of its two occurrences would replace each other.",
+      "Write timestamps with their offset. If the keys tell such rows apart, set"
+          + " `allow=AMBIGUOUS_LOCAL_TIME`, which stores both at the first occurrence."),
 
   ROWS_MERGED(
       "TODO ROWS_MERGED.",

@@ -177,7 +177,8 @@ public enum WarningCode {
       "Set `timestamp_unit` or `timestamp_units`."),
   AMBIGUOUS_LOCAL_TIME(
       Kind.RISK,
-      "A clock change repeats or skips the local time of some designated timestamps.",
+      "A clock change repeats the local time of some designated timestamps, in a replay or in rows"
+          + " that were stored during an outage.",
       "Compare that period with the source, and let the source send timestamps with their offset."),
   COLUMNS_SKIPPED(
       Kind.RISK,
@@ -199,10 +200,6 @@ public enum WarningCode {
       Kind.RISK,
       "A QuestDB DATE is read as a timestamp, which may show another day outside UTC.",
       "If the column holds days, name it as `DATE` in `column_types`."),
-  COLLATION_UNSUPPORTED(
-      Kind.RISK,
-      "A column has a collation, and this Spark compares its strings byte by byte.",
-      "Read the table with Spark 4 or later."),
   BOOLEAN_COLUMN_ADDED(
       Kind.RISK,
       "An optional BOOLEAN field is added to a table with rows. The type has no null, so older rows"

@@ -300,6 +300,13 @@ final class MessageTimes {
           "value %s in %s is outside the years 1 to 9999; correct its unit in timestamp_units"
               .formatted(Escaping.value(number), format == null ? TimeValues.name(nanos) : format));
     }
+    if (unit == 0 && seconds < YEAR_2000 && hasOtherForm(number.toString(), nanos)) {
+      throw invalid(
+          ("value %s would be %s, but looks like a date or like .NET's ticks; give its form in"
+                  + " json_formats, such as 'yyyyMMddHHmm' or ticks, or its unit in"
+                  + " timestamp_units")
+              .formatted(Escaping.value(number), Instant.ofEpochSecond(seconds)));
+    }
     if (unit == 0 && !isUsual(nanos, seconds)) {
       ifStored.accept(() -> guessed(number, nanos, seconds));
     }
@@ -312,20 +319,18 @@ final class MessageTimes {
     String number = value.toString();
     lastGuess = nanos;
     String unitName = TimeValues.name(nanos);
-    if (guesses.containsKey(unitName) && (doubt != null || !isOdd(number, nanos, seconds))) {
+    if (guesses.containsKey(unitName) && (doubt != null || seconds < farFuture)) {
       return;
     }
     String example = "%s as %s".formatted(Escaping.value(number), Instant.ofEpochSecond(seconds));
     guesses.putIfAbsent(unitName, example);
-    doubt = doubt == null && isOdd(number, nanos, seconds) ? example : doubt;
+    doubt = doubt == null && seconds >= farFuture ? example : doubt;
   }
 
   /** As nanoseconds, .NET's ticks of this century are times between 1989 and 1991. */
-  private boolean isOdd(String number, long nanos, long seconds) {
-    return seconds >= farFuture
-        || (seconds < YEAR_2000
-            && ((nanos == 1 && number.matches("6[3-6]\\d{16}"))
-                || COMPACT_DATE.matcher(number).matches()));
+  private static boolean hasOtherForm(String number, long nanos) {
+    return (nanos == 1 && number.matches("6[3-6]\\d{16}"))
+        || COMPACT_DATE.matcher(number).matches();
   }
 
   /** By the name of each unit that was guessed, an example. */

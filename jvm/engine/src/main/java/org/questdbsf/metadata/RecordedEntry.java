@@ -27,7 +27,7 @@ record RecordedEntry(String column, String columnType, RecordedType type) {
   private static final String TEXT = "TEXT";
 
   private static final Set<String> TEXTS = Set.of("VARCHAR", "STRING", "SYMBOL", TEXT);
-  private static final Set<String> TIMES = Set.of("TIMESTAMP", "TIMESTAMP_NS", "DATE");
+  static final Set<String> TIMES = Set.of("TIMESTAMP", "TIMESTAMP_NS", "DATE");
 
   /** The columns of a question about entries. Of these fields, only a zone has slashes. */
   static final String COLUMNS =

@@ -198,6 +198,15 @@ public final class RecordedTypes {
     }
   }
 
+  /** As {@link #forWrite}, once another write that has just created the table has recorded it. */
+  public static Map<String, RecordedType> afterCreation(
+      SqlOverHttp sql, Endpoint host, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    Wait.doubling(sql.context().clock(), 2 * SETTLE_MILLIS, 2 * SETTLE_MILLIS).pause();
+    TableState state = TableCache.of(sql, host).current(table.name());
+    return state.table() == null ? Map.of() : forWrite(sql, host, state);
+  }
+
   /**
    * Records columns that a statement has just created, with their table or in it. A column that is
    * stored as another kind of value is left out. Asks nothing if there are none.
@@ -338,16 +347,29 @@ public final class RecordedTypes {
     change(
         server,
         notRecorded(table.name(), List.of(to)),
-        entries -> {
-          Map<String, RecordedEntry> rows = new LinkedHashMap<>();
-          for (RecordedEntry old : named(entries, table, List.of(from, to))) {
-            rows.putIfAbsent(old.column(), old.forgotten());
-            if (old.column().equals(Names.fold(from)) && old.type().fault() == null) {
-              rows.put(Names.fold(to), new RecordedEntry(to, old.columnType(), old.type()));
-            }
-          }
-          entries.put(table, List.copyOf(rows.values()));
-        });
+        entries -> move(entries, table, from, to));
+  }
+
+  /** As {@link #renameColumn(ServerTables, TableDescription, String, String)}, with a lookup. */
+  public static void renameColumn(ServerTables server, String table, String from, String to) {
+    if (!Names.fold(from).equals(Names.fold(to))) {
+      change(
+          server,
+          notRecorded(table, List.of(to)),
+          entries -> move(entries, describe(entries, table), from, to));
+    }
+  }
+
+  private static void move(RecordedEntries entries, TableDescription table, String from, String to)
+      throws SqlFailure, InterruptedException {
+    Map<String, RecordedEntry> rows = new LinkedHashMap<>();
+    for (RecordedEntry old : named(entries, table, List.of(from, to))) {
+      rows.putIfAbsent(old.column(), old.forgotten());
+      if (old.column().equals(Names.fold(from)) && old.type().fault() == null) {
+        rows.put(Names.fold(to), new RecordedEntry(to, old.columnType(), old.type()));
+      }
+    }
+    entries.put(table, List.copyOf(rows.values()));
   }
 
   /**

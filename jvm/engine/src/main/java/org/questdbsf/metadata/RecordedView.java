@@ -20,11 +20,11 @@ import org.questdbsf.qwp.Names;
  */
 final class RecordedView {
   /** The aggregates that return one of their values. */
-  private static final Set<String> PICKS =
+  static final Set<String> PICKS =
       Set.of("min", "max", "first", "last", "first_not_null", "last_not_null");
 
   /** The arguments of FILL that bring no other values. */
-  private static final Set<String> PLAIN_FILLS = Set.of("null", "prev", "none");
+  static final Set<String> PLAIN_FILLS = Set.of("null", "prev", "none");
 
   private static final Pattern IN_UTC =
       Pattern.compile(
@@ -75,7 +75,7 @@ final class RecordedView {
   }
 
   /** A day stays one if its bucket begins at midnight in UTC. */
-  private static boolean survivesRounding(RecordedType type, String query) {
+  static boolean survivesRounding(RecordedType type, String query) {
     Matcher bucket = IN_UTC.matcher(query);
     if (!type.isDate() || !bucket.matches()) {
       return !type.isDate();

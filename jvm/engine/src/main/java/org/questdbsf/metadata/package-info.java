@@ -9,7 +9,8 @@
  * org.questdbsf.metadata.ServerTables} asks the first server that answers, and {@link
  * org.questdbsf.metadata.ServerLimits} for its limits. {@link org.questdbsf.metadata.RecordedTypes}
  * keeps the Spark types of columns in the database, as {@code RecordedEntries}; {@code
- * RecordedRebase} and {@code RecordedView} find those that a table inherits. {@link
+ * RecordedRebase} and {@code RecordedView} find those that a table inherits, and {@link
+ * org.questdbsf.metadata.QueryTypes} those that a query passes through. {@link
  * org.questdbsf.metadata.HiddenTime} names the column that reads hide, and {@link
  * org.questdbsf.metadata.KafkaKeys} the keys of a table that is filled from Kafka.
  *

@@ -26,6 +26,8 @@ class ColumnConverterTest {
     "TIMESTAMP, unset, 5, 5",
     "TIMESTAMP, s, 1709287200, 1709287200000000",
     "TIMESTAMP, us, 1709287200, 1709287200",
+    "TIMESTAMP, us, 20260105, 20260105",
+    "TIMESTAMP, unset, 20261305, 20261305",
     "TIMESTAMP_NS, unset, 1709287200123456, 1709287200123456000",
     "TIMESTAMP_NS, column, 1709287200123456789, 1709287200123456789",
     "DATE, column, 1709287200123, 1709287200123",
@@ -43,6 +45,10 @@ class ColumnConverterTest {
     "DATE, column, 1709287200, seconds",
     "DATE, s, 253402300800, 9999",
     "TIMESTAMP, ms, 1709287200123456, 9999",
+    "TIMESTAMP, unset, 20260105, yyyyMMdd",
+    "DATE, column, 20260105, yyyyMMdd",
+    "TIMESTAMP, unset, 20260105093000, yyyyMMddHHmmss",
+    "TIMESTAMP, unset, 20260105093000123, yyyyMMddHHmmssSSS",
     "TIMESTAMP, ns, 1, precision"
   })
   void unitsAreNotGuessed(String type, String unit, long number, String cause) {

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
+import org.questdbsf.metadata.QueryTypes;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
@@ -71,6 +72,11 @@ public final class SourceLookup {
     for (int swaps = 0; ; swaps++) {
       TableState state = evenIfSuspended(waits);
       TableDescription table = state.table();
+      if (withTypes && source.name() == null) {
+        return new Loaded(table, QueryTypes.of(sql, host, source.from(), table.columns()));
+      } else if (withTypes && table.kind() == TableDescription.Kind.VIEW) {
+        return new Loaded(table, QueryTypes.ofView(sql, host, table));
+      }
       Map<String, RecordedType> types = withTypes ? state.recorded() : Map.of();
       // The check costs a request. So it is made only if the types take a statement of their own,
       // or if this may be a table that has the name only between the renames of a swap.

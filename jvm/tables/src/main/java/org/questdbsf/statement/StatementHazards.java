@@ -35,10 +35,8 @@ record StatementHazards(
         rejectSubqueries(target);
       } else if (statement.beginsWith("create")) {
         for (String source : statement.namesAfterFrom()) {
-          warnOfLostTypes(source, null);
+          warnOfLostTypes(source);
         }
-      } else if (statement.isAlter() && statement.clause().indexOf("rename") == 0) {
-        warnOfLostTypes(target, statement.normalized());
       } else if (statement.contains("insert") && !statement.contains("rnd_uuid4")) {
         warnOfSharedIds(target);
       }
@@ -105,9 +103,7 @@ record StatementHazards(
     }
   }
 
-  /** Takes the words that name the affected columns, or null for all. */
-  private void warnOfLostTypes(String table, List<String> named)
-      throws SqlFailure, InterruptedException {
+  private void warnOfLostTypes(String table) throws SqlFailure, InterruptedException {
     List<String> columns;
     try {
       TableDescription found = describe(table).orElse(null);
@@ -118,7 +114,6 @@ record StatementHazards(
           RecordedTypes.of(sql, host, found).entrySet().stream()
               .filter(one -> one.getValue().isTime())
               .map(one -> Names.fold(one.getKey()))
-              .filter(column -> named == null || named.contains(column))
               .sorted()
               .toList();
     } catch (SqlFailure | SfException e) {
@@ -129,7 +124,7 @@ record StatementHazards(
           new Warning(
               WarningCode.SPARK_TYPE_NOT_RECORDED,
               ("QuestDB's SQL does not carry over the recorded Spark types of the columns %s of"
-                   + " table '%s'. Spark reads a copied or renamed column as a plain timestamp, so"
+                   + " table '%s'. Spark reads a copied column as a plain timestamp, so"
                    + " its dates and local times shift with the session's time zone, also in the"
                    + " condition of a DELETE. To keep the types, run such a statement with"
                    + " spark.sql and the catalog.")

@@ -7,16 +7,24 @@ import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.QueryTypes;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.read.ReadServers;
+import org.questdbsf.read.ServerChoice;
+import org.questdbsf.runtime.EngineContext;
 
 /**
  * The result of a statement, with exact values.
@@ -59,6 +67,21 @@ public record StatementResult(
       rows.add(values);
     }
     return new StatementResult(result.columns(), result.types(), rows, skipped);
+  }
+
+  /** The recorded Spark types of the time columns that its statement has passed through. */
+  public Map<String, RecordedType> recordedTypes(String statement, SenderConfig config) {
+    StatementText text = new StatementText(statement);
+    if (columns.isEmpty() || text.beginsWith("show")) {
+      return Map.of();
+    }
+    Map<String, String> header = new LinkedHashMap<>();
+    for (int i = 0; i < columns.size(); i++) {
+      header.put(columns.get(i), types.get(i));
+    }
+    return new ServerChoice(null, null)
+        .among(ReadServers.of(config, null, () -> {}, EngineContext.shared()))
+        .run((sql, host) -> QueryTypes.of(sql, host, text.sent(), header));
   }
 
   /** QuestDB's null includes the infinities, which only a long statement's response spells out. */

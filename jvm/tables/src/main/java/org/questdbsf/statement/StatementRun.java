@@ -98,6 +98,7 @@ public final class StatementRun {
     for (LoggedChange change : answer.changes) {
       isApplied &= awaitApplied(answer, change);
     }
+    ColumnRenames.record(statement, servers.only(answer.host).tables());
     Optional<Warning> skipped = Optional.empty();
     List<String> removed = List.of();
     Listing before = isApplied ? answer.partitions.orElse(null) : null;

@@ -158,17 +158,16 @@ class StatementOutcomeTest extends WithTestServer {
   }
 
   @Test
-  void copyOrRenameWarnsThatItLosesARecordedType() {
+  void renameKeepsARecordedTypeAndACopyWarns() {
     ServerTables tables = new ServerTables(SenderConfig.parse("ws::" + keys).connectSettings());
     run("ALTER TABLE $t ADD COLUMN due TIMESTAMP");
     RecordedTypes.record(tables, table, Map.of("due", new RecordedType("DATE", "UTC")));
     run("ALTER TABLE $t RENAME COLUMN n TO m");
+    run("ALTER TABLE $t RENAME COLUMN due TO paid");
     assertEquals(List.of(), warnings);
     run("CREATE TABLE $t_copy AS (SELECT * FROM $t)");
-    run("ALTER TABLE $t RENAME COLUMN due TO paid");
-    assertEquals(2, warnings.size(), warnings::toString);
-    warnings.forEach(
-        warning -> assertNames(warning.toString(), WarningCode.SPARK_TYPE_NOT_RECORDED, "[due]"));
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertNames(warnings.get(0).toString(), WarningCode.SPARK_TYPE_NOT_RECORDED, "[paid]");
   }
 
   @Test

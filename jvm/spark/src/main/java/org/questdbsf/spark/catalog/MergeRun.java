@@ -1,5 +1,6 @@
 package org.questdbsf.spark.catalog;
 
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,6 +18,8 @@ import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.MergeRejections;
 import org.questdbsf.spark.internals.RowChange;
+import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.OwnReads;
@@ -59,9 +62,17 @@ final class MergeRun implements Runnable {
       if (change.updates() && table.dedupKeys().contains(column)) {
         throw rejections.of(
             "Spark's type cannot tell all stored values of the key '%s' apart".formatted(column),
-            RowMerge.READ_EXACTLY);
+            howToReadExactly(read.zoneOf(column)));
       }
     }
+  }
+
+  /** Without its recorded type, a column of local times needs its zone from the option. */
+  private static String howToReadExactly(ZoneId zone) {
+    return zone.getRules().isFixedOffset()
+        ? RowMerge.READ_EXACTLY
+        : "Use a catalog with record_types=off and ntz_zone=%s, and without nanos and column_types."
+            .formatted(zone);
   }
 
   @Override
@@ -147,7 +158,8 @@ final class MergeRun implements Runnable {
         Set.copyOf(table.dedupKeys()),
         namesOf(rejectsNull),
         namesOf(column -> column.dataType() instanceof CharType),
-        alterable);
+        alterable,
+        new LocalZones(options, Sessions.zone()));
   }
 
   @SuppressWarnings("deprecation")

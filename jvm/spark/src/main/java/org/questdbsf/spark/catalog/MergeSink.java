@@ -2,6 +2,8 @@ package org.questdbsf.spark.catalog;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
@@ -90,12 +92,24 @@ record MergeSink(
     for (SfOption option : UNUSED) {
       options = options.without(option);
     }
+    if (ofCatalog.isSet(SfOption.COLUMN_TYPES) && !localColumns().isEmpty()) {
+      options = options.with(SfOption.COLUMN_TYPES, localColumns());
+    }
     return options
         .with(SfOption.ATOMIC, "on")
         .with(SfOption.TIMESTAMP, read.designated().orElseThrow().name())
         .with(SfOption.NEW_COLUMNS, "error")
         .with(SfOption.NULLS_CHAR, "zero") // a read shows that CHAR as null
         .owning(Set.of()); // the user has set none for this write, so none is warned of
+  }
+
+  /** Confirms the columns that the catalog's {@code column_types} may read without a zone. */
+  private String localColumns() {
+    return Stream.of(schema().fields())
+        .filter(field -> field.dataType().typeName().matches("date|timestamp_ntz.*"))
+        .map(StructField::name)
+        .map(name -> "\"%s\" %s".formatted(name, read.described().columns().get(name)))
+        .collect(Collectors.joining(","));
   }
 
   @Override

@@ -3,7 +3,6 @@ package org.questdbsf.spark.encode;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -25,6 +24,7 @@ import org.questdbsf.qwp.encode.PackedColumns;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
+import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
@@ -46,7 +46,7 @@ public final class RowEncoder {
   private final ColumnConverter[] nullChecks; // null where a null needs no check
   private final LongReader designated;
   private LongSupplier rowNumbers;
-  private Consumer<ClockChange> clockChanges = TimeWriters.IGNORED;
+  private ClockChange change; // that repeats the designated timestamp which was just read
 
   public RowEncoder(RowPlan plan, SfOptions options) {
     this.plan = plan;
@@ -69,7 +69,7 @@ public final class RowEncoder {
         time == null
             ? null
             : TimeWriters.designated(
-                time, converter(time, rules), options, change -> clockChanges.accept(change));
+                time, converter(time, rules), options, found -> change = found);
   }
 
   private static ColumnConverter converter(ColumnPlan column, ConversionRules rules) {
@@ -81,11 +81,6 @@ public final class RowEncoder {
   /** Sets the source of a staging table's hidden column, for the task that has the lane. */
   public void numberWith(LongSupplier numbers) {
     rowNumbers = numbers;
-  }
-
-  /** Sets who learns of ambiguous and skipped designated timestamps: the task that has the lane. */
-  public void reportClockChangesTo(Consumer<ClockChange> listener) {
-    clockChanges = listener;
   }
 
   public RowPlan plan() {
@@ -123,7 +118,7 @@ public final class RowEncoder {
   /**
    * Adds the plan's columns to a block, which may then be filled by {@link #fill}.
    *
-   * @param dedupKeys gives the table's current keys, for the advice in an error; null for no advice
+   * @param dedupKeys gives the table's current keys; null for rows that go to no table
    */
   public Binding bind(TableBlock block, DesignatedRange range, Supplier<List<String>> dedupKeys) {
     ColumnBuffer[] columns = new ColumnBuffer[ordinals.length];
@@ -270,7 +265,14 @@ public final class RowEncoder {
     if (row.isNullAt(ordinal)) {
       throw FieldWriters.invalid("the designated timestamp is null");
     }
+    change = null;
     long time = designated.read(row, ordinal);
+    if (change != null
+        && change.repeats()
+        && to.dedupKeys != null
+        && LocalZones.rejectsRepeats(options, to.dedupKeys.get())) {
+      throw TimeWriters.repeated(change, ofMessages);
+    }
     to.range.check(time);
     to.designated.putLong(time);
   }

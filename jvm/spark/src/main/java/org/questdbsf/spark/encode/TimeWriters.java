@@ -15,6 +15,11 @@ import org.apache.spark.sql.types.DecimalType;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.TimeValues;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.message.FractionalTimes;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
@@ -119,9 +124,13 @@ final class TimeWriters {
     LongReader reader = longs(kind, inZone);
     InstantReader fine = fine(kind, inZone);
     QwpType unit = unit(kind);
+    LongUnaryOperator ofNumber =
+        SenderSettings.rules(options).unitOf(column.name()).equals(ConversionRules.UNSET)
+            ? number -> recent(number, converter)
+            : converter::timeOfNumber;
     return switch (kind) {
-      case INT -> (row, i) -> converter.timeOfNumber(row.getInt(i));
-      case LONG -> (row, i) -> converter.timeOfNumber(row.getLong(i));
+      case INT -> (row, i) -> ofNumber.applyAsLong(row.getInt(i));
+      case LONG -> (row, i) -> ofNumber.applyAsLong(row.getLong(i));
       case STRING ->
           (row, i) -> {
             byte[] text = row.getUTF8String(i).getBytes();
@@ -133,6 +142,33 @@ final class TimeWriters {
                   ? converter.time(reader.read(row, i), unit)
                   : converter.time(fine.read(row, i));
     };
+  }
+
+  /** A small number is a count of days or of rows, not a time. Zero is a constant timestamp. */
+  private static long recent(long number, ColumnConverter converter) {
+    long time = converter.timeOfNumber(number);
+    if (number > 0 && number < TimeValues.PLAUSIBLE_FROM * MICROS_IN_SECOND) {
+      throw FieldWriters.invalid(
+          ("value %s has no unit, and as microseconds it would be %s; convert it to a timestamp,"
+                  + " or give its unit in timestamp_units")
+              .formatted(number, Instant.EPOCH.plus(number, ChronoUnit.MICROS)));
+    }
+    return time;
+  }
+
+  /** The error for a designated timestamp that two instants share, in a table with keys. */
+  static SfException repeated(ClockChange change, boolean ofMessages) {
+    String fix =
+        change.ofSession()
+            ? "The column is recorded as TIMESTAMP_NTZ, so it stores the session's local time. To"
+                + " keep the instants, write them to a new table."
+            : ("Let the source send each timestamp with its offset, %s as TIMESTAMP in place of"
+                    + " TIMESTAMP_NTZ and ntz_zone, and set spark.sql.session.timeZone to %s.")
+                .formatted(ofMessages ? "declare the field" : "read the column", change.zone());
+    return Allowed.rejection(
+        ErrorCode.AMBIGUOUS_LOCAL_TIME,
+        change.describe() + " " + fix,
+        "If the deduplication keys tell such rows apart");
   }
 
   /** The number by which a stored time is multiplied for this column; 0 if that is not enough. */

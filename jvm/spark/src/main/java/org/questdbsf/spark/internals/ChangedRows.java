@@ -1,5 +1,6 @@
 package org.questdbsf.spark.internals;
 
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,11 +42,17 @@ final class ChangedRows {
   private final List<Attribute> columns;
   private final RowChange.Columns facts;
   private final MergeRejections rejections;
+  private final MergeTimes times;
 
   private final List<Expression> faultConditions = new ArrayList<>();
   private final List<Supplier<RuntimeException>> faults = new ArrayList<>();
 
-  ChangedRows(List<Attribute> columns, RowChange.Columns facts, MergeRejections rejections) {
+  ChangedRows(
+      List<Attribute> columns,
+      RowChange.Columns facts,
+      MergeRejections rejections,
+      MergeTimes times) {
+    this.times = times;
     this.columns = columns;
     this.facts = facts;
     this.rejections = rejections;
@@ -160,9 +167,15 @@ final class ChangedRows {
     if (given.dataType().sameType(own)) {
       return given;
     }
-    Expression value = Plans.tryCast(given, own);
+    ZoneId zone = times.zoneOf(given, column);
+    Expression value = Plans.tryCast(given, own, zone);
+    if (column.name().equals(facts.time())) {
+      times
+          .isRepeated(given, column)
+          .ifPresent(twice -> rejectIf(clause, twice, () -> rejections.repeatedTime(zone)));
+    }
     if (!(own instanceof StringType || given.dataType() instanceof NullType)) {
-      Expression back = Plans.tryCast(value, given.dataType().asNullable());
+      Expression back = Plans.tryCast(value, given.dataType().asNullable(), zone);
       rejectIf(
           clause,
           new Not(new EqualNullSafe(back, given)),

@@ -37,6 +37,9 @@ record Clause(boolean updates, Expression condition, Map<Integer, Expression> va
         throw rejections.unclearAssignment(assignment.key().sql());
       }
       DataType own = columns.get(position).dataType();
+      if (NanosAsTimes.isNanos(columns.get(position)) && NanosAsTimes.isNotNanos(value)) {
+        throw rejections.notNanos(columns.get(position).name());
+      }
       if (!Cast$.MODULE$.canANSIStoreAssign(value.dataType(), own)) {
         throw rejections.otherType(columns.get(position).name(), value.dataType(), own);
       }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.internals;
 
+import java.time.ZoneId;
 import java.util.List;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.IntegralType;
@@ -87,6 +88,24 @@ public record MergeRejections(String statement, WriteTarget table) {
     return of(
         "column '%s' is %s, but its new value is %s".formatted(column, own.sql(), given.sql()),
         "Convert the value, for example with CAST(... AS %s).".formatted(own.sql()));
+  }
+
+  /** Spark's cast of a timestamp to BIGINT gives seconds. */
+  RuntimeException notNanos(String column) {
+    return of(
+        "column '%s' is a TIMESTAMP_NS, which Spark reads as a BIGINT of nanoseconds"
+            .formatted(column),
+        "Convert the new value with unix_micros(...) * 1000, or use a catalog with"
+            + " nanos=timestamp.");
+  }
+
+  RuntimeException repeatedTime(ZoneId zone) {
+    return of(
+        ("a clock change in %s repeats the local time of a row's designated timestamp, so the row"
+                + " could replace that of the other occurrence")
+            .formatted(zone),
+        "Give the source timestamps with their offset. To use the first occurrence for both, set"
+            + " allow=AMBIGUOUS_LOCAL_TIME.");
   }
 
   RuntimeException inexact(String column, DataType own) {

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.internals;
 
 import java.lang.reflect.InvocationTargetException;
+import java.time.ZoneId;
 import java.util.List;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -58,8 +59,12 @@ final class Plans {
 
   /** A cast that gives null where it would fail or overflow, with and without ANSI mode. */
   static Expression tryCast(Expression value, DataType type) {
-    Option<String> zone = Option.apply(Sessions.zoneOfPlan().getId());
-    return construct(Cast.class, value, type, zone, call(EvalMode$.MODULE$, "TRY"));
+    return tryCast(value, type, Sessions.zoneOfPlan());
+  }
+
+  static Expression tryCast(Expression value, DataType type, ZoneId zone) {
+    Option<String> id = Option.apply(zone.getId());
+    return construct(Cast.class, value, type, id, call(EvalMode$.MODULE$, "TRY"));
   }
 
   /** Reads a member that is a sequence. */

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.internals;
 
 import java.util.Map;
+import org.questdbsf.error.SfException;
 
 /** A part of a plan, or of an RDD, that reads from QuestDB. */
 public interface QuestDbRead {
@@ -11,6 +12,9 @@ public interface QuestDbRead {
 
     /** Whether the column that Spark knows by this name is the designated timestamp. */
     boolean isDesignated(String label);
+
+    /** Converts an error into one that Spark shows well. */
+    RuntimeException forSpark(SfException error);
   }
 
   /** What {@link PushdownRule} asks a scan. */

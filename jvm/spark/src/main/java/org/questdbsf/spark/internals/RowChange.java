@@ -29,6 +29,7 @@ import org.apache.spark.sql.catalyst.plans.logical.MergeIntoTable;
 import org.apache.spark.sql.catalyst.plans.logical.UpdateTable;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
+import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.staged.request.RowMerge;
 import scala.Option;
 
@@ -47,13 +48,15 @@ public final class RowChange {
    * @param withoutNulls those for which a null is rejected
    * @param padded those of the type CHAR(n)
    * @param alterable those whose kept values the commit must verify
+   * @param zones converts dates and local times as an append does
    */
   public record Columns(
       String time,
       Set<String> keys,
       Set<String> withoutNulls,
       Set<String> padded,
-      List<String> alterable) {}
+      List<String> alterable,
+      LocalZones zones) {}
 
   /** A query of the statement that is about to run. Its reads are empty if they are unknown. */
   public record Query(Dataset<Row> rows) {
@@ -162,14 +165,18 @@ public final class RowChange {
    */
   public Result compute(Table stored, Columns facts, Consumer<Query> beforeEach) {
     Attribute time = columns.stream().filter(c -> c.name().equals(facts.time())).toList().get(0);
+    Expression on =
+        statement instanceof MergeIntoTable into ? into.mergeCondition() : Plans.truth(true);
+    MergeTimes times = new MergeTimes(facts.zones(), rejections, columns, clauses, on);
     if (!(statement instanceof MergeIntoTable merge)) {
       Option<Expression> where = ((UpdateTable) statement).condition();
       LogicalPlan rows = where.isDefined() ? new Filter(where.get(), over(stored)) : over(stored);
-      return computeFrom(rows, time, facts, beforeEach);
+      return computeFrom(rows, time, times, facts, beforeEach);
     }
     // The source is used several times, and may give other rows each time.
     try (Materialized source = materialized(merge.sourceTable(), beforeEach)) {
-      return computeFrom(joined(merge, source, over(stored), time), time, facts, beforeEach);
+      LogicalPlan rows = joined(merge, times.on(), source, over(stored), time);
+      return computeFrom(rows, time, times, facts, beforeEach);
     }
   }
 
@@ -181,13 +188,17 @@ public final class RowChange {
 
   /** The source's rows, each with the stored rows that it matches. */
   private LogicalPlan joined(
-      MergeIntoTable merge, Materialized rows, LogicalPlan stored, Attribute time) {
+      MergeIntoTable merge,
+      Expression condition,
+      Materialized rows,
+      LogicalPlan stored,
+      Attribute time) {
     long count = rows.compute();
     LogicalPlan source = withColumnsOf(merge.sourceTable(), rows.plan());
-    Option<Expression> on = Option.apply(merge.mergeCondition());
+    Option<Expression> on = Option.apply(condition);
     LogicalPlan candidates =
         new MatchBounds(session, source, count)
-            .of(merge.mergeCondition(), stored, time)
+            .of(condition, stored, time)
             .<LogicalPlan>map(bound -> new Filter(bound, stored))
             // This keeps the outer join from shuffling the whole table.
             .orElseGet(() -> new Join(stored, source, LeftSemi$.MODULE$, on, JoinHint.NONE()));
@@ -209,9 +220,13 @@ public final class RowChange {
   }
 
   private Result computeFrom(
-      LogicalPlan input, Attribute time, Columns facts, Consumer<Query> beforeEach) {
-    ChangedRows changed = new ChangedRows(columns, facts, rejections);
-    Materialized rows = materialized(changed.plan(input, clauses, time), beforeEach);
+      LogicalPlan input,
+      Attribute time,
+      MergeTimes times,
+      Columns facts,
+      Consumer<Query> beforeEach) {
+    ChangedRows changed = new ChangedRows(columns, facts, rejections, times);
+    Materialized rows = materialized(changed.plan(input, times.clauses(), time), beforeEach);
     Result result = null;
     try {
       result = new Result(rows, count(rows, changed, facts.alterable()));

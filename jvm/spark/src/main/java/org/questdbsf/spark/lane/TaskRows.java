@@ -4,17 +4,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
-import org.questdbsf.convert.ClockChange;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TimeSpan;
@@ -79,8 +76,6 @@ public final class TaskRows {
 
   /** The buffer of the table that the options name; null with {@code table_column}. */
   @Nullable private final TableBuffer onlyBuffer;
-
-  private final Set<ClockChange> clockChanges = new HashSet<>();
 
   private TableBuffer lastBuffer; // received the last row; null before the first
 
@@ -197,21 +192,10 @@ public final class TaskRows {
     this.framesSentBefore = sender.counters().framesSent();
     this.unsentBefore = lane.unsentRows();
     if (tableOrdinal < 0) {
-      this.onlyBuffer =
-          new TableBuffer(watched(lane.tables().binding(settings.plan().table(), settings)));
+      this.onlyBuffer = new TableBuffer(lane.tables().binding(settings.plan().table(), settings));
     } else {
       this.onlyBuffer = null;
     }
-  }
-
-  private RowEncoder.Binding watched(RowEncoder.Binding binding) {
-    binding.encoder().reportClockChangesTo(clockChanges::add);
-    return binding;
-  }
-
-  /** The clock changes that have repeated or skipped the designated timestamp of a row. */
-  public Set<ClockChange> clockChanges() {
-    return clockChanges;
   }
 
   /**
@@ -327,7 +311,7 @@ public final class TaskRows {
         throw fault;
       }
       publish(buffer);
-      buffer.use(watched(current));
+      buffer.use(current);
       current.encoder().numberWith(stagingRowIds);
       encode(row, buffer);
     }
@@ -389,7 +373,7 @@ public final class TaskRows {
               .formatted(Lane.MAX_TASK_TABLES, Lane.MAX_CONNECTION_TABLES));
     }
     UTF8String copy = name.copy(); // Spark reuses the memory of its rows
-    TableBuffer fresh = new TableBuffer(watched(lane.tables().binding(table, settings)));
+    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings));
     byTable.put(copy, fresh);
     return fresh;
   }

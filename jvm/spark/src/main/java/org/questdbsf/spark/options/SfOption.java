@@ -163,9 +163,9 @@ public enum SfOption {
       of(STRING),
       "UTC",
       "Time zone used to convert TimestampNTZ values. A column with a recorded type keeps its"
-          + " recorded time zone. A timestamp in a daylight saving gap is rejected, and an"
-          + " ambiguous timestamp resolves to the earlier instant, with a warning if it is the"
-          + " designated timestamp."),
+          + " recorded time zone. Outside a UTC session, [dates and local"
+          + " times](types.md#dates-and-time-zones) for any other timestamp column need this"
+          + " option."),
   RECORD_TYPES(
       bool(),
       "on",

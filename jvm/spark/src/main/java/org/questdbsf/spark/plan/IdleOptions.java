@@ -1,5 +1,7 @@
 package org.questdbsf.spark.plan;
 
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +48,11 @@ public final class IdleOptions {
 
   private void checkZone() {
     Set<SparkType> local = Set.of(SparkType.TIMESTAMP_NTZ, SparkType.TIMESTAMP_NTZ_NANOS);
+    boolean confirmsDates =
+        columns.stream().anyMatch(column -> SparkType.of(column.source()) == SparkType.DATE)
+            && ZoneId.of(options.get(SfOption.NTZ_ZONE)).normalized().equals(ZoneOffset.UTC);
     if (options.isOwn(SfOption.NTZ_ZONE)
+        && !confirmsDates
         && columns.stream().noneMatch(column -> local.contains(SparkType.of(column.source())))) {
       String cure =
           options.isSet(SfOption.JSON_COLUMN)

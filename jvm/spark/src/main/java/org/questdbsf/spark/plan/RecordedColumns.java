@@ -5,21 +5,21 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
-import org.apache.spark.TaskContext;
+import java.util.Optional;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.admission.TableSpec;
-import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.WarningCode;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.WarningLog;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.slf4j.Logger;
 
 /**
  * Adds to a plan the casts that the recorded Spark types of its table's columns require.
@@ -28,8 +28,6 @@ import org.slf4j.Logger;
  * @param seen the state of the table whose record the driver has put into the plan; null if none
  */
 public record RecordedColumns(ZoneId session, String seen) implements Serializable {
-  private static final Logger LOG = EscapingLogger.of(RecordedColumns.class);
-
   /** Returns a copy for a plan that has the record of this table. */
   public RecordedColumns having(TableDescription table) {
     return new RecordedColumns(session, state(table));
@@ -97,11 +95,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
           boolean designated = column.equals(plan.designated());
           String name = designated ? table.designated().orElse("") : column.name();
           RecordedType type = takesType(column) ? types.get(Names.fold(name)) : null;
-          if (type == null) {
-            try (var scope = options.ignoredWarnings().open()) {
-              warnIfShifted(column, table, name);
-            }
-          } else if (type.orThrow().isWallClock()) {
+          if (type != null && type.orThrow().isWallClock()) {
             checkZone(options, table, name, type);
           }
           boolean plain = type == null || isStoredAsUsual(column, options, type);
@@ -110,30 +104,35 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
   }
 
   /**
-   * The column was made by SQL, or its entry is lost. Which of the two is not known, so nothing is
-   * recorded.
+   * The error for dates or local times that reads would show in another zone, if there are any.
+   * Only the driver may ask, because a task may see a new column before its entry.
    */
-  private void warnIfShifted(ColumnPlan column, TableDescription table, String name) {
-    SparkType kind = SparkType.of(column.source());
-    if ((kind == SparkType.DATE || kind == SparkType.TIMESTAMP_NTZ)
-        && column.target().isTime()
-        && TaskContext.get() == null // a task may see a new column before its entry
-        && table.columns().keySet().stream().anyMatch(name::equalsIgnoreCase)
-        && !session.normalized().equals(ZoneOffset.UTC)
-        && EngineContext.shared()
-            .warnOnce()
-            .isFirst(RecordedColumns.class, table.identity() + " " + name)) {
-      WarningLog.warn(
-          LOG,
-          WarningCode.SPARK_TYPE_NOT_RECORDED,
-          "Column '{}' of table '{}' has no recorded type, so reads give these values as"
-              + " Timestamps, which appear shifted in {}. Read it with column_types='{} {}'.",
-          name,
-          table.name(),
-          session,
-          name,
-          column.source().sql());
+  public Optional<SfException> missingZone(
+      RowPlan plan, SfOptions options, TableDescription table, Map<String, RecordedType> record) {
+    LocalZones zones = new LocalZones(options, session);
+    for (ColumnPlan column : plan.inOrder()) {
+      String name =
+          column.equals(plan.designated()) ? table.designated().orElse("") : column.name();
+      SparkType kind = SparkType.of(column.source());
+      boolean isDate = kind == SparkType.DATE;
+      boolean isLocal =
+          isDate
+              ? column.target().type() != QwpType.DATE // whose days begin in UTC for any client
+              : kind == SparkType.TIMESTAMP_NTZ || kind == SparkType.TIMESTAMP_NTZ_NANOS;
+      if (isLocal
+          && column.target().isTime()
+          && table.columnType(name).flatMap(ColumnType::find).filter(ColumnType::isTime).isPresent()
+          && record.keySet().stream().noneMatch(name::equalsIgnoreCase)
+          && !zones.isChosen(column.name(), isDate)) {
+        String problem = zones.problem(name, isDate);
+        return Optional.of(
+            new SfException(
+                ErrorCode.CONFIG_MISSING,
+                "table '%s': %s. %s"
+                    .formatted(table.name(), problem, zones.fix(column.name(), isDate))));
+      }
     }
+    return Optional.empty();
   }
 
   private static void checkZone(

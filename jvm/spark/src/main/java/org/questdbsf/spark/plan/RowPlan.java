@@ -99,9 +99,9 @@ public record RowPlan(
         .collect(Collectors.joining(", "));
   }
 
-  /** The names of integer columns that are written as times. */
+  /** The names of integer columns that are written as times, except the designated one. */
   public List<String> numbersAsTimes() {
-    return inOrder().stream().filter(ColumnPlan::isNumberAsTime).map(ColumnPlan::name).toList();
+    return columns.stream().filter(ColumnPlan::isNumberAsTime).map(ColumnPlan::name).toList();
   }
 
   /** Whether any column is cast to its recorded type. */

@@ -55,6 +55,11 @@ public final class OwnReads {
     default boolean isDesignated(String label) {
       return readTable().isDesignated(label);
     }
+
+    @Override
+    default RuntimeException forSpark(SfException error) {
+      return readTable().forSpark(error);
+    }
   }
 
   /** In {@link #PROPERTY}, for a plan whose reads are unknown. */

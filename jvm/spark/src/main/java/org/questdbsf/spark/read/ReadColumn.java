@@ -96,7 +96,7 @@ public record ReadColumn(
   }
 
   /** The same column with another Spark type; the zone counts only for wall-clock times. */
-  ReadColumn as(DataType wanted, ZoneId wallClock) {
+  public ReadColumn as(DataType wanted, ZoneId wallClock) {
     ZoneId shown = TimeType.isWallClock(wanted) ? wallClock.normalized() : ZoneOffset.UTC;
     boolean cuts = truncates && !wanted.equals(DataTypes.DateType);
     return new ReadColumn(name, serverType, label, wanted, shown, cuts, dateTrunc);

@@ -306,6 +306,7 @@ final class ReadScanBuilder
     boolean prunes = table.shape().isOnDisk();
     Set<ReadColumn> needed = new LinkedHashSet<>(used);
     needed.addAll(output);
+    needed.forEach(table.readSchema()::requireCollation);
     try (var scope = options.ignoredWarnings().open()) {
       needed.forEach(table.readSchema()::warnAboutDays);
     }

@@ -75,6 +75,9 @@ final class ReadSchema {
   /** Entries that fail the read, unless the user chooses a type or leaves their column out. */
   private final Map<String, RecordedType> faulty = new LinkedHashMap<>();
 
+  /** The collated types that this Spark lacks, unless the user has chosen another. */
+  private final Map<String, String> uncollated = new HashMap<>();
+
   private final List<ReadColumn> shown = new ArrayList<>();
 
   /**
@@ -174,15 +177,8 @@ final class ReadSchema {
     } else if (sparkType("STRING COLLATE UTF8_BINARY").isPresent()) {
       faulty.put(
           column.name(), type.damaged(shape, column.name(), "this Spark has no type " + name));
-    } else if (isFirstWarning(column)) {
-      WarningLog.warn(
-          LOG,
-          WarningCode.COLLATION_UNSUPPORTED,
-          "Column '{}' of the {} is a {}, but this Spark has no collations, and compares its texts"
-              + " byte by byte.",
-          column.name(),
-          source,
-          name);
+    } else {
+      uncollated.put(column.name(), name);
     }
     if (type.length().isPresent()) {
       sparkType(text.isPresent() ? name : plain).ifPresent(it -> lengths.put(column.name(), it));
@@ -216,6 +212,7 @@ final class ReadSchema {
       return;
     }
     faulty.remove(column.name());
+    uncollated.remove(column.name());
     Optional<ColumnType> ofServer = ColumnType.find(typeName);
     boolean ownType = ofServer.isPresent() && ofServer.equals(column.type());
     if (ownType && !column.is(QwpType.DATE) && !column.is(QwpType.TIMESTAMP)) {
@@ -305,6 +302,7 @@ final class ReadSchema {
     all.put(Names.fold(column.name()), taken);
     chosen.add(column.name());
     lengths.remove(column.name());
+    uncollated.remove(column.name());
     return taken;
   }
 
@@ -326,6 +324,18 @@ final class ReadSchema {
     return type != null && type.isWallClock() && TimeType.isWallClock(wanted)
         ? ZoneId.of(type.orThrow().zone())
         : options.shared(SfOption.NTZ_ZONE).map(ZoneId::of).orElse(ZoneOffset.UTC);
+  }
+
+  /** Rejects the use of a column that this Spark would compare without its collation. */
+  void requireCollation(ReadColumn column) {
+    if (uncollated.containsKey(column.name())) {
+      throw new SfException(
+          ErrorCode.TYPE_UNSUPPORTED,
+          ("column '%s' of the %s is a %s, but this Spark has no collations. Use Spark 4, or, to"
+                  + " compare its strings byte by byte, set column_types='%1$s %4$s'.")
+              .formatted(
+                  column.name(), source, uncollated.get(column.name()), column.serverType()));
+    }
   }
 
   /** Warns, once in a process, if a DATE column would show other days in this session's zone. */

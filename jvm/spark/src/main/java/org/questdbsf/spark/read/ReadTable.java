@@ -2,6 +2,7 @@ package org.questdbsf.spark.read;
 
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -330,6 +331,16 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   /** The columns in which that could turn one ordinary time into another. */
   public List<String> shiftableColumns() {
     return columns.shown().stream().filter(columns::mayShift).map(ReadColumn::name).toList();
+  }
+
+  /** The zone whose wall clock shows the times of a column. */
+  public ZoneId zoneOf(String column) {
+    return columns.all().stream().filter(one -> one.name().equals(column)).toList().get(0).zone();
+  }
+
+  @Override
+  public RuntimeException forSpark(SfException error) {
+    return forSpark.apply(error);
   }
 
   /** The servers that it may read from. */

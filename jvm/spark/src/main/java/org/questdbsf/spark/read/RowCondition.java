@@ -194,6 +194,7 @@ public final class RowCondition {
 
   private Rows filtered(Predicate comparison, boolean truth, int depth) {
     requireWithinLimits(comparison, depth);
+    columnsOf(comparison).forEach(table.readSchema()::requireCollation);
     // Spark pads the stored texts of a CHAR(n) before it compares them.
     if (comparison.children().length > 1 && columnsOf(comparison).anyMatch(this::isPadded)) {
       throw inexact(comparison);

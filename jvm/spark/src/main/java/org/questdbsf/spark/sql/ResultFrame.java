@@ -2,9 +2,14 @@ package org.questdbsf.spark.sql;
 
 import java.math.BigDecimal;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
@@ -15,6 +20,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.statement.StatementResult;
 
@@ -24,13 +30,18 @@ final class ResultFrame {
 
   private ResultFrame() {}
 
-  static Dataset<Row> of(SparkSession spark, StatementResult result, ReadColumn.Nanos nanos) {
+  static Dataset<Row> of(
+      SparkSession spark,
+      StatementResult result,
+      ReadColumn.Nanos nanos,
+      Map<String, RecordedType> recorded) {
     List<ReadColumn> columns = new ArrayList<>();
     for (int i = 0; i < result.columns().size(); i++) {
       String type = result.types().get(i);
       // The server sends its other types, such as INTERVAL, as text.
       String known = ColumnType.find(type).isPresent() ? type : "VARCHAR";
-      columns.add(ReadColumn.of(result.columns().get(i), known, nanos));
+      String name = result.columns().get(i);
+      columns.add(withType(ReadColumn.of(name, known, nanos), recorded.get(name)));
     }
     List<Row> rows = new ArrayList<>();
     for (List<Object> row : result.rows()) {
@@ -42,6 +53,15 @@ final class ResultFrame {
     }
     StructField[] fields = columns.stream().map(ReadColumn::field).toArray(StructField[]::new);
     return spark.createDataFrame(rows, new StructType(fields));
+  }
+
+  /** Spark's types with nanoseconds have no Java value that all of its versions take. */
+  private static ReadColumn withType(ReadColumn column, RecordedType type) {
+    return switch (type == null ? "" : type.orThrow().sparkType()) {
+      case "DATE" -> column.as(DataTypes.DateType, ZoneOffset.UTC);
+      case "TIMESTAMP_NTZ" -> column.as(DataTypes.TimestampNTZType, ZoneId.of(type.zone()));
+      default -> column;
+    };
   }
 
   private static Object value(Object value, ReadColumn column) {
@@ -62,13 +82,21 @@ final class ResultFrame {
     } else if (Math.abs(instant.getEpochSecond()) > MAX_SECONDS) {
       throw invalid(column, instant, "Cast the column to LONG");
     }
-    return micros;
+    if (column.dataType().equals(DataTypes.DateType)) {
+      if (!instant.equals(instant.truncatedTo(ChronoUnit.DAYS))) {
+        throw invalid(column, instant, "Set record_types=off");
+      }
+      return LocalDate.ofInstant(instant, ZoneOffset.UTC);
+    }
+    return column.dataType().equals(DataTypes.TimestampNTZType)
+        ? LocalDateTime.ofInstant(micros, column.zone())
+        : micros;
   }
 
   private static SfException invalid(ReadColumn column, Instant instant, String fix) {
     return new SfException(
         ErrorCode.VALUE_INVALID,
-        "column '%s' of the result has the value %s, which Spark's Timestamp cannot hold. %s."
-            .formatted(column.name(), instant, fix));
+        "column '%s' of the result has the value %s, which Spark's %s cannot hold. %s."
+            .formatted(column.name(), instant, column.dataType().sql(), fix));
   }
 }

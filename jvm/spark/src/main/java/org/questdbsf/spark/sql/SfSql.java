@@ -9,6 +9,7 @@ import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.IgnoredWarnings;
@@ -56,7 +57,12 @@ public final class SfSql {
                     EngineContext.shared(),
                     settings.on(ReadOption.WAIT_FOR_WAL),
                     warnings));
-    Dataset<Row> rows = ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
+    Map<String, RecordedType> recorded =
+        settings.usesRecordedTypes()
+            ? ignored.during(() -> result.recordedTypes(sql, settings.connection()))
+            : Map.of();
+    Dataset<Row> rows =
+        ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()), recorded);
     if (Stream.of(rows.columns()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
       OwnReads.noteIdsOfStatement(sql, settings.connection().connectSettings());
     }

@@ -2,12 +2,9 @@ package org.questdbsf.spark.write;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.questdbsf.admission.TextColumn;
-import org.questdbsf.convert.ClockChange;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.TaskRows;
@@ -22,7 +19,6 @@ final class LaneTotals {
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private final Map<String, TimeSpan> tables = new HashMap<>();
   private final List<TextColumn> textColumns = new ArrayList<>();
-  private final Set<ClockChange> clockChanges = new HashSet<>();
   private final SentRows sent;
   private long unsent;
   private long rowsInParts;
@@ -36,7 +32,6 @@ final class LaneTotals {
   /** Takes a lane's rows after their commit, and the task's count of rows in all lanes. */
   void addCommitted(TaskRows rows, long written) {
     textColumns.addAll(TaskTextColumns.of(rows, settings));
-    clockChanges.addAll(rows.clockChanges());
     rows.moveSentRowsTo(sent);
     unsent += rows.unsentRows();
     rows.tables().forEach((table, times) -> tables.merge(table, times, TimeSpan::plus));
@@ -60,10 +55,6 @@ final class LaneTotals {
 
   List<TextColumn> textColumns() {
     return textColumns;
-  }
-
-  Set<ClockChange> clockChanges() {
-    return clockChanges;
   }
 
   SentRows sent() {

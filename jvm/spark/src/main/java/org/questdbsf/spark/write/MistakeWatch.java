@@ -5,12 +5,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.admission.TextColumn;
-import org.questdbsf.convert.ClockChange;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.KafkaKeys;
@@ -29,7 +27,7 @@ import org.questdbsf.spark.plan.LaneSettings;
 
 /**
  * Warns, once each, of mistakes with which a write still succeeds: keys that are not unique, new
- * keys in JSON messages, blank input, ambiguous local times, numbers stored as text, and options
+ * keys in JSON messages, blank input, numbers stored as text, and options
  * that apply to no column. One watch on the driver serves all batches that a stream writes to a
  * table, also in {@code foreachBatch}, and another all batch writes to that table. Thread-safe.
  */
@@ -85,13 +83,6 @@ final class MistakeWatch {
    */
   List<Warning> addTextColumns(LaneSettings settings, List<TextColumn> ofTasks) {
     return TextWarnings.of(settings, ofTasks, this::isFirst);
-  }
-
-  /** Takes the clock changes that a batch has met, and returns a warning if any is new. */
-  Optional<Warning> addClockChanges(LaneSettings settings, Set<ClockChange> changes) {
-    return ClockWarning.of(
-        changes.stream().filter(this::isFirstInWrite).toList(),
-        settings.options().isSet(SfOption.JSON_COLUMN));
   }
 
   /** Whether a wholly blank batch needs a warning: each batch write does, and a stream once. */

@@ -174,9 +174,6 @@ record SfCommitMessage(
     }
     List<Collisions> collisions = messages.stream().map(SfCommitMessage::collisions).toList();
     warnings.addAll(MistakeWatch.of(run).add(run.settings(), collisions, seen, warnings));
-    MistakeWatch.of(run)
-        .addClockChanges(run.settings(), inputOf(messages).clockChanges())
-        .ifPresent(warnings::add);
     BadMessages.warning(run.settings(), messages).ifPresent(warnings::add);
     warnings.forEach(
         warning ->

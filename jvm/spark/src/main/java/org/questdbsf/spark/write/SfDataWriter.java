@@ -153,7 +153,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         input.fieldsSeen(),
         output.collisions(),
         totals.textColumns(),
-        new InputSummary(input.blanks(), input.messages(), totals.clockChanges()),
+        new InputSummary(input.blanks(), input.messages()),
         output.written() == 0 ? 0 : Math.max(1, position.sourceCount()));
   }
 

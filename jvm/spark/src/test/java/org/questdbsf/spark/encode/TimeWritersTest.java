@@ -9,18 +9,15 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeSet;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.admission.RecordedCast;
-import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
@@ -108,32 +105,44 @@ class TimeWritersTest {
 
   @ParameterizedTest
   @CsvSource({
-    "Australia/Sydney, 2026-04-05T01:59:59.999999,",
-    "Australia/Sydney, 2026-04-05T02:00, repeats the local times from 2026-04-05T02:00 to"
-        + " 2026-04-05T03:00",
-    "Australia/Sydney, 2026-04-05T03:00,",
-    "Australia/Lord_Howe, 2026-04-05T01:45, misplaced by 30 minutes",
-    "Australia/Sydney, 2026-10-04T02:30, skips the local times from 2026-10-04T02:00 to"
-        + " 2026-10-04T03:00",
-    "+10:00, 2026-04-05T02:30,"
+    "Australia/Sydney, 2026-04-05T01:59:59.999999, ts,",
+    "Australia/Sydney, 2026-04-05T02:00, ts, from 2026-04-05T02:00 to 2026-04-05T03:00",
+    "Australia/Sydney, 2026-04-05T02:00, '',",
+    "Australia/Sydney, 2026-04-05T02:00, ts sf_row_id,",
+    "Australia/Sydney, 2026-04-05T02:00, ts topic partition offset,",
+    "Australia/Sydney, 2026-04-05T03:00, ts,",
+    "Australia/Lord_Howe, 2026-04-05T01:45, ts k, misplaced by 30 minutes",
+    "+10:00, 2026-04-05T02:30, ts,"
   })
-  void onlyTheDesignatedTimestampReportsItsClockChange(
-      String zone, LocalDateTime time, String words) {
+  void repeatedDesignatedTimestampIsRejectedIfRowsCouldReplaceEachOther(
+      String zone, LocalDateTime time, String keys, String words) {
     long micros = ChronoUnit.MICROS.between(Instant.EPOCH, time.toInstant(ZoneOffset.UTC));
     long noon = 43_200_000_000L;
-    Trip trip =
-        new Trip("ts timestamp_ntz, other timestamp_ntz", "timestamp", "ts", "ntz_zone", zone);
-    Set<ClockChange> seen = new HashSet<>();
-    trip.encoder.reportClockChangesTo(seen::add);
-    if (words != null && words.startsWith("skips")) {
-      Errors.of(ErrorCode.VALUE_INVALID, () -> trip.add(micros, noon), "skips it");
+    List<String> named = keys.isEmpty() ? List.of() : List.of(keys.split(" "));
+    if (words == null) {
+      fill(zone, named, "", micros, noon);
     } else {
-      trip.add(noon, micros);
-      assertEquals(Set.of(), seen);
-      trip.add(micros, noon);
+      Errors.of(
+          ErrorCode.AMBIGUOUS_LOCAL_TIME, () -> fill(zone, named, "", micros, noon), words, zone);
+      fill(zone, named, "AMBIGUOUS_LOCAL_TIME", micros, noon);
+      fill(zone, named, "", noon, micros);
     }
-    assertEquals(words == null ? 0 : 1, seen.size());
-    seen.forEach(change -> Errors.says(change.describe(), words, zone));
+  }
+
+  private static void fill(String zone, List<String> keys, String allow, Object... values) {
+    String columns = "ts timestamp_ntz, other timestamp_ntz";
+    Trip trip = new Trip(columns, "timestamp", "ts", "ntz_zone", zone, "allow", allow);
+    trip.encoder.fill(
+        new GenericInternalRow(values),
+        trip.encoder.bind(trip.block, trip.binding.range(), () -> keys));
+  }
+
+  @Test
+  void smallDesignatedTimestampNeedsAUnit() {
+    new Trip("l bigint", "timestamp", "l").add(0L).add(100_000_000_000_000L);
+    new Trip("l bigint", "timestamp", "l").refuses(99_999_999_999_999L, "has no unit");
+    new Trip("i int", "timestamp", "i").refuses(20_458, "timestamp_units");
+    new Trip("i int", "timestamp", "i", "timestamp_unit", "us").add(20_458);
   }
 
   /** An instant is cast to the session's local time, and that is stored in the column's zone. */

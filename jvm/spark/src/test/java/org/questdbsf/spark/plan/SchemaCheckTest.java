@@ -173,7 +173,7 @@ class SchemaCheckTest {
   /** A wrong guess of their unit would still look like a time, so they are named at the start. */
   @Test
   void longsThatBecomeTimesAreKnown() {
-    assertEquals(List.of("l"), plan("l bigint, i bigint", null, "timestamp", "l").numbersAsTimes());
+    assertEquals(List.of(), plan("l bigint, i bigint", null, "timestamp", "l").numbersAsTimes());
     for (String type : List.of("TIMESTAMP", "TIMESTAMP_NS", "DATE")) {
       assertEquals(List.of("l"), plan("l bigint", live("L", type)).numbersAsTimes());
     }

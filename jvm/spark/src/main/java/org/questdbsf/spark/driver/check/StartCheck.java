@@ -401,6 +401,13 @@ public final class StartCheck {
     try {
       SqlOverHttp sql = new SqlOverHttp(probe.bounded());
       var types = RecordedTypes.forWrite(sql, server, state);
+      if (recorded.missingZone(plan, options, live, types).isPresent()) {
+        types = RecordedTypes.afterCreation(sql, server, live);
+        Optional<SfException> missing = recorded.missingZone(plan, options, live, types);
+        if (missing.isPresent()) {
+          throw missing.get();
+        }
+      }
       plan = recorded.applyTo(plan, options, live, types);
       recorded = recorded.having(live);
     } catch (SqlFailure e) {

@@ -1,0 +1,67 @@
+package org.questdbsf.spark.options;
+
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Collection;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.KafkaKeys;
+import org.questdbsf.qwp.Names;
+
+/**
+ * Decides in which zone a Date or a TimestampNTZ goes into a column that holds instants. Appends
+ * and MERGE both ask it, so that they store one value at one instant.
+ *
+ * <p>A write uses UTC by default, whereas Spark casts and shows such a column in the session's
+ * zone. Either may be what the stored rows have, so where the two differ, the user must choose.
+ */
+public record LocalZones(SfOptions options, ZoneId session) {
+  /** A date is stored as midnight in UTC, whatever {@code ntz_zone} is. */
+  public ZoneId zone(boolean isDate) {
+    return isDate ? ZoneOffset.UTC : ZoneId.of(options.get(SfOption.NTZ_ZONE));
+  }
+
+  /** Whether the session or an option says that {@link #zone} is meant for this column. */
+  public boolean isChosen(String column, boolean isDate) {
+    boolean byOption = options.isSet(SfOption.NTZ_ZONE) && (!isDate || isUtc(zone(false)));
+    return byOption
+        || isUtc(session)
+        || options.text(SfOption.COLUMN_TYPES).stream()
+            .flatMap(text -> ColumnLists.typeNames(text).keySet().stream())
+            .anyMatch(name -> Names.fold(name).equals(Names.fold(column)));
+  }
+
+  private static boolean isUtc(ZoneId zone) {
+    return zone.normalized().equals(ZoneOffset.UTC);
+  }
+
+  /** Says why a column is not {@linkplain #isChosen chosen}, without a full stop. */
+  public String problem(String column, boolean isDate) {
+    return "column '%s' holds instants, but its new values are %s, which have no time zone"
+        .formatted(column, isDate ? "dates" : "local times (TIMESTAMP_NTZ)");
+  }
+
+  /** The whole sentences that follow {@link #problem}. */
+  public String fix(String column, boolean isDate) {
+    String inUtc =
+        options.isSet(SfOption.NTZ_ZONE)
+            ? "column_types='%s TIMESTAMP'".formatted(column)
+            : "ntz_zone=UTC";
+    return ("Choose the zone that the stored rows have. For %s, which appends have used by default,"
+            + " set %s on the write or the catalog. For %s, the session's zone, %sconvert the"
+            + " values with CAST(... AS TIMESTAMP).")
+        .formatted(
+            isDate ? "midnight in UTC" : "UTC",
+            inUtc,
+            session,
+            isDate ? "" : "set ntz_zone=%s, or ".formatted(session));
+  }
+
+  /** Whether a table with these deduplication keys rejects a local time that occurs twice. */
+  public static boolean rejectsRepeats(SfOptions options, Collection<String> keys) {
+    boolean areUnique =
+        KafkaKeys.areAmong(keys) || keys.stream().anyMatch(Names.ROW_ID::equalsIgnoreCase);
+    return !keys.isEmpty()
+        && !areUnique
+        && !options.allowed().lifts(ErrorCode.AMBIGUOUS_LOCAL_TIME);
+  }
+}
