@@ -293,9 +293,7 @@ def leave(store: Path, table: str, keys: str, *given: dict[str, Any]) -> None:
             sender.row(table, columns=row, at=Micros(START))
 
 
-def test_only_a_sender_that_applies_the_record_pads_and_it_warns_once(
-    server: ServerProcess, table: str, capfd: Any
-) -> None:
+def test_only_a_sender_that_applies_the_record_pads(server: ServerProcess, table: str) -> None:
     create_recorded(server, table)
     with open_sender(server, record_types="off") as sender:
         sender.row(table, columns=UNRECORDED, at=Micros(START))
@@ -304,11 +302,9 @@ def test_only_a_sender_that_applies_the_record_pads_and_it_warns_once(
         )
         assert sender.drain(DRAIN_SECONDS)
     with open_sender(server) as sender:
-        for n, (text, warnings) in enumerate([("abc", 0), ("a", 1), ("b", 0)], 1):
+        for n, text in enumerate(["abc", "a", "b"], 1):
             sender.row(table, columns={"c": text}, at=Micros(START + n))
-            assert sender.drain(DRAIN_SECONDS)
-            lines = logged(capfd.readouterr().err, "TEXT_PADDED")
-            assert sum(f"'c' of table '{table}'" in line for line in lines) == warnings
+        assert sender.drain(DRAIN_SECONDS)
     padded = [[text, None, None] for text in ("abc", "a  ", "b  ")]
     server.assert_rows(table, "c, v, d", [AS_GIVEN, AS_GIVEN, *padded])
 
@@ -348,7 +344,7 @@ def test_an_empty_slot_forgets_that_it_ignored_the_record(
 
 
 def test_each_letter_is_replayed_as_its_write_or_the_operator_chose(
-    server: ServerProcess, table: str, tmp_path: Path, capfd: Any
+    server: ServerProcess, table: str, tmp_path: Path
 ) -> None:
     create_recorded(server, table)
     # No x fits a BYTE, so each row becomes the letter of a frame.
@@ -374,10 +370,8 @@ def test_each_letter_is_replayed_as_its_write_or_the_operator_chose(
         server.settle(table)
         return server.sql(f"SELECT x, c, v, d FROM {table} ORDER BY x")
 
-    capfd.readouterr()
     padded = [302, "b  ", None, None]
     assert replay("") == [[301, *AS_GIVEN], padded, [304, *AS_GIVEN]]
-    assert len(logged(capfd.readouterr().err, "TEXT_PADDED")) == 2  # a line's and a frame's
     later = [[x, *AS_GIVEN] for x in (303, 304, 305)]
     assert replay("record_types=off;") == [[301, *AS_GIVEN], padded, *later]
 

@@ -38,13 +38,7 @@ public record ColumnRules(String name, ColumnType type, RecordedType recorded) {
    * @throws org.questdbsf.error.SfException TABLE_MISMATCH if the recorded type is damaged
    */
   public ColumnConverter converter(String field, ConversionRules settings) {
-    return new ColumnConverter(field, type, settings, RecordedCast.lengthOf(recorded, () -> {}));
-  }
-
-  /** As {@link #converter}, for rows that do not come from Spark: it warns when it first pads. */
-  public ColumnConverter warningConverter(String table, String field, ConversionRules settings) {
-    Runnable warning = new PaddingWarning(table, this);
-    return new ColumnConverter(field, type, settings, RecordedCast.lengthOf(recorded, warning));
+    return new ColumnConverter(field, type, settings, RecordedCast.lengthOf(recorded));
   }
 
   /** These rules without the recorded type, if the settings ignore it. */
@@ -80,44 +74,6 @@ public record ColumnRules(String name, ColumnType type, RecordedType recorded) {
           ("time %s has a time of day, but Spark created the column as a DATE; give it a date, or a"
                   + " midnight in UTC")
               .formatted(Instant.EPOCH.plus(time, unit)));
-    }
-  }
-
-  /**
-   * Warns of the first text that is padded for a column. Spark's users expect that of a {@code
-   * CHAR(n)}, but other writers may not know who created the table. To the server, a padded key is
-   * another key. One thread at a time.
-   */
-  private static final class PaddingWarning implements Runnable {
-    private static final Logger LOG = EscapingLogger.of(ColumnRules.class);
-
-    private final String table;
-    private final ColumnRules column;
-    private boolean ran; // spares the other texts of a frame the lock of WarnOnce
-
-    PaddingWarning(String table, ColumnRules column) {
-      this.table = table;
-      this.column = column;
-    }
-
-    @Override
-    public void run() {
-      if (!ran
-          && EngineContext.shared()
-              .warnOnce()
-              .isFirst(PaddingWarning.class, List.of(table, column.name()))) {
-        WarningLog.warn(
-            LOG,
-            WarningCode.TEXT_PADDED,
-            "Texts for column '{}' of table '{}' are padded with spaces, because Spark created it"
-                + " as {}. A padded text does not equal one that is stored without spaces, also as"
-                + " a DEDUP key. To store texts as they are, add record_types=off to the connect"
-                + " string.",
-            column.name(),
-            table,
-            column.recorded().sparkType());
-      }
-      ran = true;
     }
   }
 }

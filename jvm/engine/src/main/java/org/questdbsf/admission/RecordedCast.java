@@ -47,10 +47,10 @@ public final class RecordedCast implements Serializable {
    * The length that a column's converter must enforce; null if it has no type, or one without a
    * length.
    */
-  public static TextLength lengthOf(RecordedType type, Runnable onPadding) {
+  public static TextLength lengthOf(RecordedType type) {
     return type == null || type.orThrow().length().isEmpty()
         ? null
-        : new TextLength(type.length().getAsLong(), type.isPadded(), onPadding);
+        : new TextLength(type.length().getAsLong(), type.isPadded());
   }
 
   /** Whether the column holds days or wall-clock times, and not instants. */

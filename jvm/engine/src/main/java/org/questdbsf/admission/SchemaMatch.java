@@ -477,9 +477,7 @@ public final class SchemaMatch {
   }
 
   private ColumnConverter converter(ColumnRules rules, String column) {
-    return spec.leavesRecordToLoop()
-        ? rules.warningConverter(spec.table(), column, spec.rules())
-        : rules.converter(column, spec.rules());
+    return rules.converter(column, spec.rules());
   }
 
   /** Whether a cell is one that the column's own type cannot store. */

@@ -12,9 +12,8 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * it are cut off, and any other character there refuses the value.
  *
  * @param padded whether shorter texts are filled up with spaces
- * @param onPadding runs for each text that is filled up
  */
-public record TextLength(long limit, boolean padded, Runnable onPadding) {
+public record TextLength(long limit, boolean padded) {
   void put(byte[] utf8, int off, int len, ColumnBuffer out) {
     if (!padded && len <= limit) {
       out.putUtf8(utf8, off, len);
@@ -37,7 +36,6 @@ public record TextLength(long limit, boolean padded, Runnable onPadding) {
                   padded ? "CHAR" : "VARCHAR",
                   limit));
     } else if (padded && missing > 0) {
-      onPadding.run();
       byte[] filled = Arrays.copyOfRange(utf8, off, Math.toIntExact(end + missing));
       Arrays.fill(filled, len, filled.length, (byte) ' ');
       out.putUtf8(filled, 0, filled.length);

@@ -34,8 +34,7 @@ final class LetterEncoder {
       ". If it is the designated timestamp or names the table,"
           + " say so with --timestamp COLUMN or --table-column COLUMN";
 
-  private record ConverterKey(
-      String field, String column, ConversionRules rules, boolean expectsPadding) {}
+  private record ConverterKey(String field, String column, ConversionRules rules) {}
 
   private final TableDescription facts;
   private final TableRules table;
@@ -120,8 +119,7 @@ final class LetterEncoder {
   private void put(Letter letter, String field, String column, TableBlock block) {
     ColumnConverter converter =
         converters.computeIfAbsent(
-            new ConverterKey(field, column, letter.rules(), letter.session() != null),
-            this::converter);
+            new ConverterKey(field, column, letter.rules()), this::converter);
     Object value = letter.fields().get(field);
     boolean isTime = column.equals(designated);
     if (value == null && !isTime) {
@@ -165,9 +163,6 @@ final class LetterEncoder {
               .withUnit(rules.unitOf(key.field()))
               .cuttingTimes(rules.cutsTimes());
     }
-    column = column.under(key.rules());
-    return key.expectsPadding()
-        ? column.converter(key.field(), rules)
-        : column.warningConverter(name(), key.field(), rules);
+    return column.under(key.rules()).converter(key.field(), rules);
   }
 }
