@@ -77,7 +77,7 @@ def test_each_rejection_changes_nothing(spark, server, table):
     update, row = f"UPDATE {target.name} SET", f"({NOON}, 'a', 5)"
     insert = "WHEN NOT MATCHED THEN INSERT (ts, k, flag) VALUES (s.ts, s.k, true)"
     for statement, fact in {
-        f"{update} n = n / 2": r"does not fit.*CAST\(round\(...\) AS INT\)",
+        f"{update} n = n / 2": r"does not fit.*try_cast\(round\(...\) AS INT\)",
         f"{update} ts = now()": "constant timestamp.*dedup_keys 'k'",
         f"{update} n = '3'": "CAST",
         f"{update} k = 'c' WHERE n = 1": "changes column 'k'",

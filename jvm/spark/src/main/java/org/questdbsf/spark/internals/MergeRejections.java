@@ -92,9 +92,12 @@ public record MergeRejections(String statement, WriteTarget table) {
   RuntimeException inexact(String column, DataType own) {
     return of(
         "a new value of column '%s' does not fit its type %s exactly".formatted(column, own.sql()),
-        ("To keep the value, or if it is too large, change the column's type. To reduce its"
-                + " precision, use CAST(%s AS %s).")
-            .formatted(own instanceof IntegralType ? "round(...)" : "...", own.sql()));
+        "To keep the value, or if it is too large, change the column's type. To reduce its"
+            + " precision, use "
+            + (own instanceof IntegralType // without ANSI mode, CAST turns NaN into 0
+                    ? "try_cast(round(...) AS %s), which gives null for NaN or a value too large."
+                    : "CAST(... AS %s).")
+                .formatted(own.sql()));
   }
 
   /** A timestamp that is only left out of SET never advances, which breaks "update if newer". */

@@ -27,7 +27,7 @@ final class ConversionAdvice {
     return switch (unit) {
       case "s" -> seconds.formatted(column);
       case "ms" -> seconds.formatted(column + " / 1000");
-      case "us", "ns" -> "convert it with CAST(round(%s) AS LONG)".formatted(column);
+      case "us", "ns" -> "convert it with try_cast(round(%s) AS LONG)".formatted(column);
       default -> "if it counts seconds, " + seconds.formatted(column);
     };
   }
