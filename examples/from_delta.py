@@ -90,6 +90,7 @@ def upsert(rows: DataFrame) -> None:
         .mode("append")
         .options(**server, timestamp="ts", create_table="on")
         .options(dedup_keys=",".join(keys), version_column=change)
+        .option("allow", "COLUMNS_OMITTED")  # the source may have dropped or renamed a column
         .save(table)
     )
 

@@ -77,7 +77,7 @@ def run(spark: Any, server: QuestDb, work: Path, trial: Trial, findings: Finding
         relay = stack.enter_context(Relay(server))
         stack.callback(end_writes, spark)
         addr = relay.addr if situation == "down" else server.addr
-        setting = Setting(spark, addr, work / next(iter(tables)), situation)
+        setting = Setting(spark, addr, work / next(iter(tables)), situation, tables)
         ways = [
             stack.enter_context(closing(w(setting))) for w in ALL_WAYS if situation in w.situations
         ]

@@ -7,7 +7,7 @@ import json
 import re
 from abc import ABC, abstractmethod
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
@@ -20,7 +20,7 @@ import pyarrow.parquet as pq
 from pyspark.errors import PySparkException
 
 from integration.proofs.fit import oracle
-from integration.proofs.fit.pairs import Pair, Row
+from integration.proofs.fit.pairs import Group, Pair, Row
 from questdb_sf import dead_letters, slots
 from questdb_sf.errors import QuestDBSfError
 from questdb_sf.sender import Micros, Nanos, Sender
@@ -41,6 +41,7 @@ class Setting:
     addr: str
     work: Path
     situation: str
+    tables: Mapping[str, Group]
 
 
 class Way(ABC):
@@ -133,11 +134,20 @@ class _Sink(Way):
     def write(self, table: str, rows: Sequence[Row]) -> None:
         source = self.work / table
         source.mkdir(exist_ok=True)
-        data = self._data(table, rows)
+        data, stated = self._data(table, rows), {}
+        own = {row.pair for row in rows}
+        if self.setting.situation != "altered":
+            # The sink rejects a write that lacks such a column, or brings numbers for text unasked.
+            for pair in self.setting.tables[table].pairs:
+                if pair not in own and pair.column in ("BOOLEAN", "BYTE", "SHORT"):
+                    data = data.append_column(pair.name, pa.array([True] * len(rows)))
+            texts = [f"{p.name} {p.column}" for p in own if p.possible and p.column in oracle.TEXTS]
+            if texts and self.setting.situation == "up" and not isinstance(self, Replay):
+                stated["column_types"] = ", ".join(sorted(texts))
         # A stream must not see half a file.
         pq.write_table(data, source / ".part")
         (source / ".part").rename(source / f"{rows[0].id}.parquet")
-        spark, options = self.setting.spark, self._options(table)
+        spark, options = self.setting.spark, self._options(table) | stated
         schema = spark_schema(data.schema)
         try:
             if self.setting.situation != "altered":

@@ -491,11 +491,11 @@ _TABLES = (
     ),
     Cure("a narrow column", ALL, VALUE, [WIDEN], columns=WIDE, stored=STORED_WIDE, table=["v INT"]),
     Cure("fractions in a LONG", ALL, VALUE, [WIDEN], {}, HALVES, STORED_HALVES, ["v LONG"]),
-    Cure("numbers as text", ALL, "as text", [WIDEN], {}, HALVES, STORED_HALVES, ["v VARCHAR"]),
+    Cure("numbers as text", ALL, MISMATCH, [WIDEN], {}, HALVES, STORED_HALVES, ["v VARCHAR"]),
     Cure(
         "numbers as text on purpose",
         ALL,
-        "as text",
+        MISMATCH,
         [sets(r"add (?=`v` \w+ to (column_types))(`v` \w+)")],
         columns=HALVES,
         stored={"v": [str(half) for half in STORED_HALVES["v"]]},

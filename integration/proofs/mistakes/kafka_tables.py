@@ -10,7 +10,6 @@ from typing import Any
 from pyspark.sql.functions import expr
 
 from integration.proofs.mistakes.stories import Scene, error_of
-from questdb_sf import dead_letters
 from questdb_sf.spark import prepare
 
 _OPTIONS = {"create_table": "on", "dedup_keys": "topic,partition,offset", "symbols": "topic"}
@@ -144,23 +143,16 @@ def _new_flag(keeps_nulls: bool) -> Callable[[Scene], str]:
         start((0, '{"a": 0}'))
         options["json_schema"] += ", open BOOLEAN"
         new = [(1, '{"a": 1, "open": true}'), (2, '{"a": 2}')]
-        start(*new)
-        message = scene.warning("[BOOLEAN_COLUMN_ADDED]")
+        message = error_of(lambda: start(*new))
         if keeps_nulls:
             options["json_schema"] = "a INT, open " + re.findall(r"field as (\w+)", message)[0]
-            scene.sql(re.findall(r"(ALTER TABLE .*) in QuestDB", message)[0])
         else:
-            options.update(re.findall(r"set (\w+)=(\w+)", message))
+            options.update(re.findall(r"set (nulls_\w+)=(\w+)", message))
         missing, true = (None, "true") if keeps_nulls else (False, True)
         for _ in range(2):
-            start((3, '{"a": 3, "open": true}'), (4, '{"a": 4}'))
-        more = {} if keeps_nulls else {"nulls_boolean": "zero"}
-        outcomes = dead_letters.replay(letters, scene.server.addr, options=more)
-        assert not any(outcome.left for outcome in outcomes), outcomes
+            start(*new)
         found = [row[0] for row in scene.sql('SELECT "open" FROM {} ORDER BY a')]
-        assert found == [missing, None if keeps_nulls else true, missing, true, missing], found
-        if keeps_nulls:
-            assert [row[0] for row in scene.sql("SELECT a FROM {} WHERE open_old")] == [1]
+        assert found == [missing, true, missing], found
         return message
 
     return story

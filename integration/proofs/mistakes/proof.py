@@ -19,7 +19,15 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from integration.proofs.mistakes import advice, decoders, kafka_tables, stories, streams, values
+from integration.proofs.mistakes import (
+    advice,
+    decoders,
+    kafka_tables,
+    missing_values,
+    stories,
+    streams,
+    values,
+)
 from integration.proofs.mistakes.bench import Bench, bench
 from integration.proofs.mistakes.cures import ALL, CURES
 from integration.proofs.mistakes.follow import follow
@@ -276,7 +284,12 @@ def _follow_cures(run: Run, spark: Any) -> None:
     log = partial((run.work / "spark.log").read_text, encoding="utf-8", errors="replace")
     trials = {
         (cure.name, context): partial(follow, cure, context, *place, log)
-        for cure in (*CURES, *values.CURES, decoders.protobuf_zeros(run.work))
+        for cure in (
+            *CURES,
+            *values.CURES,
+            *missing_values.CURES,
+            decoders.protobuf_zeros(run.work),
+        )
         for context in cure.contexts.split()
     } | {
         (f"the recipe for {name}", context): partial(decoders.follow_recipe, name, context, *place)

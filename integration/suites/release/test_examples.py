@@ -357,8 +357,8 @@ def test_a_pipelines_tables_survive_a_second_run_a_new_column_and_a_full_refresh
     def run(constants, command, **variables):
         shapes = "".join(f"{name} = {value!r}\n" for name, value in constants.items()) + SHAPES
         script = 'mkdir -p build/tables/steps; echo "$SOURCE" >build/tables/steps/shapes.py\n'
-        # The tables of SHAPES lack keys or a timestamp on purpose.
-        ours = ["NO_DEDUP_KEYS.*'shapes'", "SERVER_TIMESTAMP_USED.*'(totals|places)'"]
+        # The tables of SHAPES lack keys on purpose.
+        ours = ["NO_DEDUP_KEYS.*'shapes'"]
         with healthy(spark, source("pipeline_tables.py"), *ours):
             words = ["bash", "-eu", "-c", script + command]
             declared = () if "SPARK_REMOTE" in variables else codes(source("pipeline_tables.py"))

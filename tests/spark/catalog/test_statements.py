@@ -99,9 +99,13 @@ def test_an_insert_changes_no_value(sql: Any, spark: Any, server: ServerProcess)
         "CREATE TABLE t (a INT, b INT, d DOUBLE, ok BOOLEAN, ts TIMESTAMP_NS, wide LONG128) "
         "TIMESTAMP(ts) PARTITION BY DAY WAL"
     )
-    sql("INSERT INTO qdb.t (b, a, d, ts) VALUES (2, 1, 19.99, 1767605400000000001)")
+    sql("INSERT INTO qdb.t (b, a, d, ok, ts) VALUES (2, 1, 19.99, true, 1767605400000000001)")
     assert sql("SELECT a, b, d, ts FROM qdb.t") == [(1, 2, 19.99, 1767605400000000001)]
-    for column, value in (("a", "1.5"), ("d", "9007199254740993"), ("ok", "NULL")):
+    for column, value in (
+        ("a, ok", "1.5, true"),
+        ("d, ok", "9007199254740993, true"),
+        ("ok", "NULL"),
+    ):
         refused("VALUE_INVALID", sql, f"INSERT INTO qdb.t ({column}, ts) VALUES ({value}, {AT})")
     refused("TABLE_MISMATCH", sql, "INSERT INTO qdb.t VALUES (1, 2)")
     with pytest.raises(Exception, match="TABLE_MISMATCH"):

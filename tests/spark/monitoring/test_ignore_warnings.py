@@ -46,15 +46,14 @@ def test_the_lists_of_a_catalog_and_a_read_add_up(spark, server, table, codes):
     server.sql(f"CREATE TABLE {table} (ts TIMESTAMP, day DATE) TIMESTAMP(ts) PARTITION BY DAY WAL")
     spark.conf.set("spark.sql.catalog.quiet", "org.questdbsf.spark.QuestDbCatalog")
     spark.conf.set("spark.sql.catalog.quiet.addr", server.addr)
-    spark.conf.set("spark.sql.catalog.quiet.ignore_warnings", f"SERVER_TIMESTAMP_USED,{LAST}")
+    spark.conf.set("spark.sql.catalog.quiet.ignore_warnings", f"TIMESTAMP_CHOSEN,{LAST}")
     with time_zone(spark, "America/Chicago"):
         own = spark.read.option("ignore_warnings", "DATE_READ_AS_TIMESTAMP,WARNING_NOT_IGNORED")
         own.table(f"quiet.{table}").collect()
         assert codes() == []
         spark.table(f"quiet.{table}").collect()
         assert codes() == ["DATE_READ_AS_TIMESTAMP", "WARNING_NOT_IGNORED"]
-    spark.range(3).write.option("ignore_warnings", "WARNING_NOT_IGNORED").saveAsTable(
-        f"quiet.{table}_new"
-    )
+    rows = spark.range(3).selectExpr("now() a", "now() b")
+    rows.write.option("ignore_warnings", "WARNING_NOT_IGNORED").saveAsTable(f"quiet.{table}_new")
     assert codes() == []
     server.assert_count(f"{table}_new", 3)

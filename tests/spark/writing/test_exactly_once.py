@@ -8,8 +8,7 @@ import pytest
 
 from questdb_sf import dead_letters
 from questdb_sf.spark import await_visible
-from tests.harness.spark import Feed, end_writes, finish, write_stream
-from tests.harness.warning_codes import logged
+from tests.harness.spark import Feed, finish, write_stream
 
 pytestmark = pytest.mark.spark
 
@@ -181,14 +180,3 @@ def test_a_stream_into_a_table_without_keys_is_told_to_use_row_ids(job, spark_lo
     job.add(ROWS)
     await_visible(job.run(exactly_once=None, linger_millis="1000"))
     assert len(re.findall(r"\[NO_DEDUP_KEYS\].*exactly_once=on", spark_log())) == 1
-
-
-def test_a_write_that_omits_a_column_of_a_table_with_keys_is_warned_once(job, table, spark_log):
-    job.add(ROWS)
-    keyed = {"exactly_once": None, "table": table, "dedup_keys": "v"}
-    job.run(job.frame("1 price"), "whole", **keyed)
-    assert not logged(spark_log(), "COLUMNS_OMITTED")
-    end_writes(job.spark)
-    job.run(checkpoint="partial", **keyed)
-    (warning,) = logged(spark_log(), "COLUMNS_OMITTED")
-    assert "[price]" in warning

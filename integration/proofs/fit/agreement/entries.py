@@ -125,6 +125,11 @@ class Passage:
         options = sink_options(self._work, "store" if way.passage == "outage" else "ack", name)
         if units := [f"{one.column} {one.unit}" for one in all_series if one.unit]:
             options["timestamp_units"] = ", ".join(units)
+        numbers = [
+            one for one in all_series if one.type in oracle.TEXTS and one.arrow != pa.string()
+        ]
+        if numbers and way.passage != "outage":
+            options["column_types"] = ", ".join(f"{one.column} {one.type}" for one in numbers)
         columns = _frame_columns(rows)
         if way.entry == "json":
             columns["message"] = pa.array([_message(row, all_series) for row in rows])

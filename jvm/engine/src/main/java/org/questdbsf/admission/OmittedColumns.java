@@ -1,136 +1,129 @@
 package org.questdbsf.admission;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.TimeSpan;
-import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.StandIns;
-import org.questdbsf.runtime.Wait;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
 /**
- * Warns that rows lack columns of a table with deduplication keys, whose stored values they erase.
- *
- * <p>A stream is warned at its start, because it may meet any row. A batch write is warned only if
- * the table had rows in its time range. That must be asked before the table changes: afterwards, a
- * replaced row looks like a new one. Whatever the server does not tell counts as stored. One thread
- * at a time.
+ * The columns of a table that the rows of a write lack. QuestDB stores a null there, or false or 0
+ * if the type has no null. An upsert replaces the whole row, and so erases their stored values.
  */
-public final class OmittedColumns {
+public record OmittedColumns(TableDescription table, List<String> names) {
+  /** The types that have no null, and whose zero is an ordinary value. */
+  public static final Set<QwpType> ZERO_FILLED =
+      Set.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT);
+
   private static final Logger LOG = EscapingLogger.of(TableCheck.class);
-  private static final TimeSpan ALL = new TimeSpan(Long.MIN_VALUE, Long.MAX_VALUE);
 
-  /** Enough for the commits of a write that has just ended. */
-  private static final long CATCH_UP_MILLIS = 1000;
+  /** Keeps each statement short, although a table can have 2,048 columns. */
+  private static final int COLUMNS_PER_CONDITION = 64;
 
-  private final SqlOverHttp sql;
-  private final Endpoint host;
-  private final TableDescription table;
-  private final String text;
-  private List<TimeSpan> stored = List.of(ALL);
-
-  private OmittedColumns(SqlOverHttp sql, Endpoint host, TableDescription table, String text) {
-    this.sql = sql;
-    this.host = host;
-    this.table = table;
-    this.text = text;
+  /** Takes the names of the rows' columns. The designated timestamp is never omitted. */
+  public static OmittedColumns of(TableDescription table, Collection<String> written) {
+    Set<String> present =
+        Stream.concat(written.stream(), table.designated().stream())
+            .map(Names::fold)
+            .collect(Collectors.toSet());
+    return new OmittedColumns(table, List.copyOf(table.columns().keySet()))
+        .only(name -> !present.contains(Names.fold(name)));
   }
 
-  /** Empty if the rows have all columns, or the table has no keys. Sends nothing. */
-  public static Optional<OmittedColumns> of(
-      SqlOverHttp sql, Endpoint host, TableSpec spec, TableDescription table) {
-    return TableCompatibility.omissions(spec, table)
-        .filter(unused -> !StandIns.isStaging(table.name()))
-        .map(text -> new OmittedColumns(sql, host, table, text));
+  public OmittedColumns only(Predicate<String> columns) {
+    return new OmittedColumns(table, names.stream().filter(columns).toList());
   }
 
-  /** Notes the times of each partition's rows. Call this before an append sends its first row. */
-  public void beforeAppend() {
-    stored =
-        spans(
-            "minTimestamp",
-            "maxTimestamp",
-            Sql.call("table_partitions", table.name()) + " WHERE attached AND numRows > 0");
+  public boolean isEmpty() {
+    return names.isEmpty();
   }
 
-  /** Notes whether the table has a row of these times. Call this before staged rows reach it. */
-  public void beforeCommit(TimeSpan rows) {
-    String time = "s." + Sql.identifier(table.designated().orElseThrow());
-    stored =
-        rows.isEmpty()
-            ? List.of()
-            : spans(
-                time,
-                time,
-                "%1$s s WHERE %2$s >= cast(%3$sL AS timestamp) AND %2$s < cast(%4$sL AS timestamp) LIMIT 1"
-                    .formatted(
-                        Sql.identifier(table.name()),
-                        time,
-                        rows.oldestMicros(),
-                        rows.newestMicros() + 1));
+  /** Those that would get false or 0, although the rules do not allow that for a null. */
+  public OmittedColumns zeroFilled(ConversionRules rules) {
+    return only(
+        name -> zeroFilledType(name).filter(it -> !rules.zeroForNull().contains(it)).isPresent());
   }
 
-  /** Warns if rows of these times may have replaced any that were noted. */
-  public void wrote(TimeSpan rows) {
-    if (stored.stream().anyMatch(rows::overlaps)) {
-      warn();
+  /** A column's type, if it is one of {@link #ZERO_FILLED}. */
+  public Optional<QwpType> zeroFilledType(String column) {
+    String type = table.columnType(column).orElseThrow();
+    return ZERO_FILLED.stream().filter(one -> one.name().equals(type)).findAny();
+  }
+
+  /** Whether a stream replaces earlier rows. With row IDs or Kafka's keys, only a retry does. */
+  public boolean streamsUpsert() {
+    List<String> keys = table.dedupKeys();
+    return !keys.isEmpty()
+        && !KafkaKeys.areAmong(keys)
+        && keys.stream().noneMatch(TableSpec.ROW_ID::equalsIgnoreCase);
+  }
+
+  /** Conditions in SQL. A row has a value in some of the columns if it matches any condition. */
+  public List<String> valueConditions() {
+    List<String> conditions = new ArrayList<>();
+    for (int i = 0; i < names.size(); i += COLUMNS_PER_CONDITION) {
+      conditions.add(
+          names.subList(i, Math.min(names.size(), i + COLUMNS_PER_CONDITION)).stream()
+              .map(this::hasValue)
+              .collect(Collectors.joining(" OR ")));
     }
+    return conditions;
   }
 
-  /** For a failed append, whose stored rows are unknown. */
-  public void wroteAtAnyTime() {
-    wrote(ALL);
+  private String hasValue(String name) {
+    String column = Sql.identifier(name);
+    if (table.columnType(name).orElseThrow().endsWith("[]")) {
+      return "cast(%s AS varchar) IS NOT NULL".formatted(column); // arrays have no IS NULL
+    }
+    return zeroFilledType(name)
+        .map(type -> column + (type == QwpType.BOOLEAN ? " = true" : " != 0"))
+        .orElse(column + " IS NOT NULL");
   }
 
-  /** Logs the warning once for all writes and lanes. */
-  void warn() {
+  /** What to do about an upsert that would erase values, in whole sentences. */
+  public String adviceToKeep() {
+    return "To keep the values, write all columns, or use MERGE. To erase them, write explicit"
+        + " nulls, or set allow=COLUMNS_OMITTED.";
+  }
+
+  /** Logs one warning for all writes and lanes, if the rows may store wrong values. */
+  public void warn(SqlOverHttp sql, Endpoint host, ConversionRules rules) {
+    OmittedColumns risky = streamsUpsert() ? this : zeroFilled(rules);
+    if (risky.isEmpty()) {
+      return;
+    }
+    String text =
+        "The rows lack the %s. %s Write all columns."
+            .formatted(
+                risky,
+                streamsUpsert()
+                    ? "An upsert replaces the whole row, and erases any value that is stored there."
+                    : "New rows get false or 0 there.");
     if (sql.context().warnOnce().isFirst(OmittedColumns.class, host + text)) {
       WarningLog.warn(LOG, WarningCode.COLUMNS_OMITTED, "{}", text);
     }
   }
 
-  private List<TimeSpan> spans(String first, String last, String source) {
-    String query =
-        "SELECT cast(cast(%s AS timestamp) AS long) a, cast(cast(%s AS timestamp) AS long) b FROM %s"
-            .formatted(first, last, source);
-    try {
-      if (!hasCaughtUp()) {
-        return List.of(ALL);
-      }
-      List<TimeSpan> spans = new ArrayList<>();
-      for (List<Object> row : sql.query(host, query).rows()) {
-        spans.add(
-            row.get(0) instanceof Long oldest && row.get(1) instanceof Long newest
-                ? new TimeSpan(oldest, newest)
-                : ALL);
-      }
-      return spans;
-    } catch (SqlFailure | SfException e) {
-      LOG.debug("Cannot tell which times table '{}' has.", table.name(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    return List.of(ALL);
-  }
-
-  private boolean hasCaughtUp() throws SqlFailure, InterruptedException {
-    Wait wait = Wait.doubling(sql.context().clock(), 5, 100).atMost(CATCH_UP_MILLIS);
-    WalMetadata.Status now = WalMetadata.status(sql, host, table.name()).orElse(null);
-    long goal = now == null ? 0 : now.logged();
-    while (now != null && now.applied() < goal && !now.suspended() && !wait.isOver()) {
-      wait.pause();
-      now = WalMetadata.status(sql, host, table.name()).orElse(null);
-    }
-    return now != null && now.applied() >= goal;
+  /** Continues "the" in a message. */
+  @Override
+  public String toString() {
+    return "columns [%s] of table '%s'"
+        .formatted(Escaping.excerpt(String.join(", ", names)), table.name());
   }
 }

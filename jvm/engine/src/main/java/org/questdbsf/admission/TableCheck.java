@@ -201,7 +201,7 @@ public final class TableCheck implements AdmissionCheck {
     receipts = shared;
   }
 
-  /** Leaves {@link OmittedColumns} to a caller that will know the times of all rows. */
+  /** Leaves {@link OmittedColumns} to a caller that checks or allows them. */
   public void leaveOmissions() {
     warnsOfOmissions = false;
   }
@@ -540,8 +540,9 @@ public final class TableCheck implements AdmissionCheck {
     if (StandIns.isStaging(found.name())) {
       return; // it has no stored rows, and a key of its own
     }
-    if (warnsOfOmissions) {
-      OmittedColumns.of(sql, endpoint, spec, found).ifPresent(OmittedColumns::warn);
+    if (warnsOfOmissions && !spec.isPlain() && !spec.isReplay()) {
+      List<String> written = spec.columns().stream().map(TableSpec.Column::name).toList();
+      OmittedColumns.of(found, written).warn(sql, endpoint, spec.rules());
     }
     if (!spec.dedupKeys().isEmpty()
         && !TableCompatibility.sameNames(

@@ -181,24 +181,6 @@ public final class TableCompatibility {
         .formatted(Sql.identifier(table), TableDdl.upsertKeys(keys));
   }
 
-  /** The warning for rows that lack columns of a table with keys; empty if there is no need. */
-  static Optional<String> omissions(TableSpec spec, TableDescription facts) {
-    Set<String> written = lower(spec.columns().stream().map(TableSpec.Column::name).toList());
-    facts.designated().ifPresent(time -> written.add(Names.fold(time)));
-    List<String> omitted =
-        facts.columns().keySet().stream()
-            .filter(name -> !written.contains(Names.fold(name)))
-            .toList();
-    if (omitted.isEmpty() || facts.dedupKeys().isEmpty() || spec.isPlain() || spec.isReplay()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        ("The rows lack the columns %s of table '%s', which has dedup keys. A row replaces"
-                + " the whole row with its keys, so those columns become null there. To keep"
-                + " their values, write all columns.")
-            .formatted(omitted, facts.name()));
-  }
-
   static boolean sameNames(Collection<String> a, Collection<String> b) {
     return lower(a).equals(lower(b));
   }

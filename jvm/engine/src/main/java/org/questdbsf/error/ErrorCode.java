@@ -200,8 +200,8 @@ public enum ErrorCode {
       "TODO advice for CHECKPOINT_COPIED."),
 
   COLUMNS_OMITTED(
-      "TODO COLUMNS_OMITTED.",
-      "TODO advice for COLUMNS_OMITTED."),
+      "An upsert lacks some of the table's columns, and would erase their stored values.",
+      "Write all columns, or use `MERGE`. To erase the values, write explicit nulls."),
 
   AMBIGUOUS_LOCAL_TIME(
       "TODO AMBIGUOUS_LOCAL_TIME.",

@@ -99,8 +99,9 @@ public enum WarningCode {
       "Use `commit_on=ack` for upserts. If the message names a slot, follow its steps."),
   COLUMNS_OMITTED(
       Kind.RISK,
-      "An upsert or an overwrite lacks some of the table's columns, so they become null in the rows"
-          + " that it replaces.",
+      "The rows lack some of the table's columns, and the write was not rejected, as when a column"
+          + " is added while a stream runs. An upsert erases values there, and a BOOLEAN, BYTE or"
+          + " SHORT gets false or 0.",
       "Write all columns."),
   NULL_DEDUP_KEY(
       Kind.RISK,
@@ -162,10 +163,10 @@ public enum WarningCode {
   // Timestamps and types
   SERVER_TIMESTAMP_USED(
       Kind.RISK,
-      "The rows get the server's time as their designated timestamp.",
-      "Set `timestamp` to the column that holds each row's time, in a new table if the catalog has"
-          + " added a hidden column. If there is none, confirm with the option that the message"
-          + " names."),
+      "The rows have no timestamp column, so they get the server's time as their designated"
+          + " timestamp.",
+      "If a column holds timestamps as text or as numbers, name it in `timestamp`. Otherwise set"
+          + " `server_timestamp=on`."),
   TIMESTAMP_CHOSEN(
       Kind.RISK,
       "The catalog chose the designated timestamp of a table among several columns.",
@@ -185,7 +186,8 @@ public enum WarningCode {
       "Cast or drop the columns, or set `unsupported`."),
   STORED_AS_TEXT(
       Kind.RISK,
-      "Numbers, booleans or timestamps are written to a text column.",
+      "Numbers, booleans or timestamps went to a text column that could not be checked before the"
+          + " write.",
       "Change the column's type, or confirm the text in `column_types`."),
   SPARK_TYPE_NOT_RECORDED(
       Kind.RISK,
@@ -203,12 +205,6 @@ public enum WarningCode {
       Kind.RISK,
       "A column has a collation, and this Spark compares its strings byte by byte.",
       "Read the table with Spark 4 or later."),
-  BOOLEAN_COLUMN_ADDED(
-      Kind.RISK,
-      "An optional BOOLEAN field is added to a table with rows. The type has no null, so older rows"
-          + " read false, and new rows without a value are rejected.",
-      "Set `nulls_boolean=zero` if a missing value means false. Otherwise use a STRING. See"
-          + " `job.md`."),
 
   // Messages and the dead-letter queue
   NEW_JSON_FIELDS(
@@ -461,10 +457,6 @@ public enum WarningCode {
       Kind.PROCESS,
       "A forked child of this process may hang when it exits.",
       "End the child with `os._exit()`."),
-  TEXT_PADDED(
-      Kind.PROCESS,
-      "`Sender` pads strings with spaces, because Spark created their column as `CHAR(n)`.",
-      "To store them as they are, set `record_types=off`."),
   NULL_STORED_AS_ZERO(
       Kind.PROCESS,
       "`Sender` stores `None` as false or 0, because the column's type has no null.",

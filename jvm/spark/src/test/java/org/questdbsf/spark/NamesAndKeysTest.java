@@ -128,7 +128,7 @@ class NamesAndKeysTest {
     "TABLE_MISMATCH, timestamp=ts require_dedup=on"
   })
   void aPlanAndAWriteRefuseAlikeAndCreateNoTable(ErrorCode code, String options) {
-    Dataset<Row> rows = TestSpark.rows(1);
+    Dataset<Row> rows = TestSpark.rows(1).selectExpr("*", "ts AS seen");
     String all = "create_table=on " + options;
     assertRefusedWithoutTable(code, () -> WritePreview.jsonOf(rows.schema(), options(all), false));
     assertRefusedWithoutTable(code, () -> write(rows, all));

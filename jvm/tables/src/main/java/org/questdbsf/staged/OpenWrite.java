@@ -8,6 +8,7 @@ import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.request.KeptValues;
 
 /** A {@link StagedWrite} whose staging table takes the rows of its tasks. */
 public final class OpenWrite {
@@ -39,6 +40,11 @@ public final class OpenWrite {
   public long expectFreshIds(String column) {
     freshIds = new FreshIds(column, UUID.randomUUID().getMostSignificantBits());
     return freshIds.highHalf();
+  }
+
+  /** Makes an append fail if it would erase one of these values. */
+  public void keep(KeptValues values) {
+    staging.keep(values);
   }
 
   /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */

@@ -49,6 +49,7 @@ import org.questdbsf.spark.write.ShuffledWrite;
 import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.spark.internals.PlanLookup;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 public final class CatalogTable
@@ -342,7 +343,9 @@ public final class CatalogTable
 
   /** The sink for rows whose columns have their final names. */
   SfTable sink(StructType rows, Map<String, String> ofWrite, boolean streaming) {
-    return new SfTable(session, rows, insertion().options(rows, ofWrite, streaming));
+    SfOptions all = insertion().options(rows, ofWrite, streaming);
+    boolean ofSql = !streaming && PlanLookup.isInsertInSql();
+    return new SfTable(session, rows, ofSql ? insertion().withTextOfSql(rows, all) : all);
   }
 
   /** As {@link #sink}, for a staging table. A slot's rows would outlive its name. */

@@ -36,6 +36,8 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.plan.TypesToRecord;
+import org.questdbsf.metadata.StoredValues;
+import org.questdbsf.spark.plan.ZeroFills;
 
 /** Runs ALTER TABLE. All changes are checked before the first one runs. */
 public final class ColumnChanges {
@@ -252,6 +254,18 @@ public final class ColumnChanges {
     ColumnType type = sinkType(name, add.dataType());
     if (!add.isNullable() && type.hasNull()) {
       throw TableDefinition.notNull(name);
+    }
+    if (ZeroFills.areForbidden(options, type.type())
+        && server.run((sql, host) -> new StoredValues(sql, host, table).mayHaveRows())) {
+      String inQuestDb =
+          "ALTER TABLE %s ADD COLUMN %s %s"
+              .formatted(identifier(table.name()), newName(name), type.ddl());
+      throw ZeroFills.rejection(
+          table.name(),
+          name,
+          type.type(),
+          "declare it as",
+          " on the catalog before its first use, or run " + inQuestDb + " in QuestDB");
     }
     return new Step(
         "ADD COLUMN " + newName(name) + " " + type.ddl(), () -> record(name, add.dataType(), type));

@@ -32,6 +32,7 @@ import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.rowid.NullIds;
+import org.questdbsf.spark.options.ColumnLists;
 
 /**
  * Prepares a write to a table of the catalog. Spark's casts on INSERT cut 1.5 to 1 and round longs
@@ -249,6 +250,30 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
           '"' + field.name() + "\" " + ConversionRules.OF_COLUMN);
     }
     return options;
+  }
+
+  /** SQL's INSERT converts a value to its column's type, so it asks for the text of a number. */
+  SfOptions withTextOfSql(StructType rows, SfOptions options) {
+    FlatSchema flat = new FlatSchema(options, rows);
+    SfOptions all = options;
+    for (StructField field : flat.schema().fields()) {
+      Optional<ColumnType> text =
+          table.columnType(field.name()).flatMap(ColumnType::find).filter(ColumnType::isText);
+      if (text.isPresent()
+          && SparkType.of(field.dataType()) != SparkType.STRING
+          && SparkType.of(field.dataType()).fits(text.get().type())
+          && !hasStatedType(flat.options(), field.name())) {
+        String entry = TableProperties.quoted(field.name()) + " " + text.get().ddl();
+        all = appended(all, SfOption.COLUMN_TYPES, entry);
+      }
+    }
+    return all;
+  }
+
+  private static boolean hasStatedType(SfOptions options, String column) {
+    return options.text(SfOption.COLUMN_TYPES).map(ColumnLists::typeNames).stream()
+        .flatMap(types -> types.keySet().stream())
+        .anyMatch(column::equalsIgnoreCase);
   }
 
   private static SfOptions appended(SfOptions options, SfOption option, String entry) {

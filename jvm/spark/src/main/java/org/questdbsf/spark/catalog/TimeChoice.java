@@ -251,21 +251,12 @@ final class TimeChoice {
    * The warning of the choice, unless the table keeps its column or has no other candidate.
    *
    * <p>The table exists when the user reads the advice, and no statement changes its designated
-   * timestamp. So another column needs a new table. {@code server_timestamp=on} is not advised,
-   * because a table that is created again would get a visible column, whose name the rows may use.
+   * timestamp. So another column needs a new table. The hidden column alters no value.
    */
   Optional<Warning> warning(SfOptions chosen) {
     String name = chosen.get(SfOption.TIMESTAMP);
     Optional<TimeColumn> column = columns.stream().filter(one -> one.name().equals(name)).findAny();
-    if (column.isEmpty()) {
-      return Optional.of(
-          new Warning(
-              WarningCode.SERVER_TIMESTAMP_USED,
-              ("%s %s To accept the server's time, set ignore_warnings=SERVER_TIMESTAMP_USED on"
-                      + " the write or the catalog.")
-                  .formatted(describe(chosen), ownTimestampAdvice())));
-    }
-    if (columns.size() == 1 || wasDesignated(column.get())) {
+    if (column.isEmpty() || columns.size() == 1 || wasDesignated(column.get())) {
       return Optional.empty();
     }
     return Optional.of(
@@ -287,15 +278,5 @@ final class TimeChoice {
                 : "column '" + name + "'",
             chosen.get(SfOption.PARTITION_BY),
             passedOver.isEmpty() ? "" : " (" + String.join("; ", passedOver) + ")");
-  }
-
-  private String ownTimestampAdvice() {
-    return columns.isEmpty()
-        ? "If a column holds each row's timestamp, convert it to TIMESTAMP, and write to a new"
-            + " table. For text, to_timestamp(ts) takes the session's time zone, and"
-            + " to_timestamp(concat(ts, ' UTC')) takes UTC."
-        : ("To use a column such as '%1$s' instead, give it a valid timestamp in each row, and"
-                + " write to a new table with the option or table property timestamp=%1$s.")
-            .formatted(columns.get(0).name());
   }
 }

@@ -80,6 +80,19 @@ public final class PlanLookup {
         .orElse(Answer.UNKNOWN);
   }
 
+  /** Whether this thread's statement is known to be an INSERT that was written in SQL. */
+  public static boolean isInsertInSql() {
+    return Hook.STATEMENT
+        .attempt(
+            () -> {
+              QueryExecution running = running(SparkSession.active());
+              return running != null
+                  && running.analyzed() instanceof V2WriteCommand
+                  && (running.logical().origin().sqlText().isDefined() || isSql() == Answer.YES);
+            })
+        .orElse(false);
+  }
+
   /** Whether this thread's CREATE TABLE AS SELECT is known to say IF NOT EXISTS. */
   public static boolean ignoresExisting() {
     return Hook.STATEMENT

@@ -309,7 +309,8 @@ final class LaneOpener {
     LongSupplier cacheValidFrom = () -> runBegan;
     TableCheck check = new TableCheck(sql, services.suspended(), cacheValidFrom);
     check.recordIn(services.receipts());
-    if (!settings.streaming() && TableLookups.driverSawTable(settings)) {
+    if ((!settings.streaming() && TableLookups.driverSawTable(settings))
+        || settings.options().allowed().lifts(ErrorCode.COLUMNS_OMITTED)) {
       check.leaveOmissions();
     }
     check.begin(newestRun); // tells the check which run it serves; sends no SQL

@@ -72,14 +72,14 @@ public enum SfOption {
           + " 8601 string, Int, Long, Double or Decimal (see timestamp_unit), or a field of a"
           + " struct, such as window.start. Required for streams unless server_timestamp is on."
           + " Default for a batch write: the column with the same name as the table's designated"
-          + " timestamp."),
+          + " timestamp, or for a new table the only timestamp column."),
   SERVER_TIMESTAMP(
       bool(),
       "off",
       "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated,"
           + " so you cannot combine this option with dedup_keys, update_keys, version_column or"
-          + " exactly_once. Unless you set it to off, a batch write without a timestamp column"
-          + " uses the server's clock and logs a warning."),
+          + " exactly_once. Unless you set it to off, a batch write whose rows have no timestamp"
+          + " column at all uses the server's clock and logs a warning."),
   TIMESTAMP_UNIT(
       oneOf("s", "ms", "us", "ns"),
       "us",
@@ -537,8 +537,13 @@ public enum SfOption {
   }
 
   private static String nulls(String type, String zero) {
-    return "How to handle nulls, which %s cannot store. error: reject the row. zero: write %s."
-        .formatted(type, zero);
+    return "How to handle nulls, which %s cannot store. error: reject the row. zero: write %s.%s"
+        .formatted(
+            type,
+            zero,
+            type.equals("CHAR")
+                ? ""
+                : " Also needed to omit such a column, or to add one to a table with rows.");
   }
 
   /** The name as users write it. */

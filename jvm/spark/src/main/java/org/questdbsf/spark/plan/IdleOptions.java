@@ -18,6 +18,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.admission.OmittedColumns;
 
 /**
  * Finds the options for one type of column that a write sets although it has no such column. The
@@ -111,9 +112,19 @@ public final class IdleOptions {
   private void checkNulls(QwpType type, SfOption option) {
     if (options.isOwn(option)
         && options.is(option, "zero")
+        && !mayBeOmitted(type)
         && columns.stream().noneMatch(one -> one.target().type() == type || mayBecome(one, type))) {
       warn(option, "zero", "none is written as %s. Remove the option.".formatted(type));
     }
+  }
+
+  /** Whether the table may have a column of this type that the rows lack, unlike a new table. */
+  private boolean mayBeOmitted(QwpType type) {
+    boolean isNew =
+        settings.times() != null
+            && options.createsTable()
+            && columns.stream().noneMatch(column -> column.choice() == RowPlan.Choice.FOUND);
+    return OmittedColumns.ZERO_FILLED.contains(type) && !isNew;
   }
 
   /** Whether a table that the driver has neither seen nor created could have this type. */

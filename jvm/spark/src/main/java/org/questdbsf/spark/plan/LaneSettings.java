@@ -192,7 +192,7 @@ public record LaneSettings(
     Numbering numbering = write.numbering();
     boolean empty = times != null && request.replaced() instanceof Replaced.All;
     long maxBytes =
-        request.replaced() instanceof Replaced.None
+        request.replaced() instanceof Replaced.None && options.on(SfOption.ATOMIC)
             ? options.number(SfOption.ATOMIC_MAX_BYTES).orElseThrow()
             : Long.MAX_VALUE;
     return new LaneSettings(

@@ -143,7 +143,7 @@ public enum SparkType {
   }
 
   /** Whether a value of this kind may be written to a column of that type. */
-  boolean fits(QwpType target) {
+  public boolean fits(QwpType target) {
     return valueKind == null ? isDuration() && target == QwpType.LONG : valueKind.fits(target);
   }
 

@@ -11,9 +11,21 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.convert.ColumnRole;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.slf4j.Logger;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.admission.TypeChange;
 
 /** Finds the numbers, booleans and timestamps that a table stores as text without a request. */
 public final class TextColumns {
+  private static final Logger LOG = EscapingLogger.of(TextColumns.class);
+  private static final long LOOKUP_MILLIS = 2_000;
+
   private TextColumns() {}
 
   /** Those of a plan in one table. */
@@ -24,9 +36,51 @@ public final class TextColumns {
       ColumnType values = valuesOf(column);
       Optional.ofNullable(values == null ? null : rules.column(column.name()))
           .flatMap(own -> rules.asText(table.name(), own, values))
+          .filter(text -> !isLabel(text.fix()))
           .ifPresent(found::add);
     }
     return found;
+  }
+
+  /** Spark never infers a SYMBOL, so whoever has declared one for integers means them as IDs. */
+  private static boolean isLabel(TypeChange fix) {
+    return fix.from().type() == QwpType.SYMBOL && fix.to().type() == QwpType.LONG;
+  }
+
+  /** TABLE_MISMATCH for these columns of one table, which must not be empty. */
+  public static SfException rejection(List<TextColumn> columns, ConnectSettings servers) {
+    List<String> others = columns.stream().skip(1).map(column -> column.fix().column()).toList();
+    return new SfException(
+        ErrorCode.TABLE_MISMATCH,
+        describe(columns.get(0), servers)
+            + (others.isEmpty() ? "" : " The columns %s need the same fix.".formatted(others)));
+  }
+
+  /** Says what is wrong with a column, and how to fix it. May ask a server. */
+  public static String describe(TextColumn column, ConnectSettings servers) {
+    TypeChange fix = column.fix();
+    boolean losesFractions =
+        fix.to().type() == QwpType.LONG
+            && fix.role() == ColumnRole.ORDINARY
+            && hasFractions(fix, servers);
+    return (losesFractions ? column.withFractions() : column)
+        .warning("add `%s` %s to column_types".formatted(fix.column(), fix.from().ddl()));
+  }
+
+  /**
+   * Whether the column has numbers that a LONG would turn into nulls. Spark infers integers for a
+   * file that happens to have no fraction. False if the server does not tell in time.
+   */
+  private static boolean hasFractions(TypeChange fix, ConnectSettings servers) {
+    String query =
+        "SELECT 1 FROM %1$s WHERE cast(%2$s AS LONG) IS NULL AND cast(%2$s AS DOUBLE) IS NOT NULL LIMIT 1"
+            .formatted(Sql.identifier(fix.table()), Sql.identifier(fix.column()));
+    try {
+      return !new ServerTables(servers.within(LOOKUP_MILLIS)).queryAside(query).rows().isEmpty();
+    } catch (SfException e) {
+      LOG.debug("Cannot look for fractions in column '{}'.", fix.column(), e);
+      return false;
+    }
   }
 
   /**

@@ -50,9 +50,6 @@ record BatchStarter(
       warnings.addAll(check.foreachBatchWarnings(request.plan(), request.schema()));
       CopiedIds.warning(request, checked.settings()).ifPresent(warnings::add);
     }
-    if (!appends && replacesAllRows()) {
-      warnings.removeIf(warning -> warning.code() == WarningCode.BOOLEAN_COLUMN_ADDED);
-    }
     run.warnAtStart(warnings);
     checked.omitted().ifPresent(run::omits);
     run.checkedAsOf(check.lookupBegan());
@@ -64,13 +61,6 @@ record BatchStarter(
   /** Before the checks: whether this is an overwrite, a CREATE, a REPLACE or a MERGE. */
   private boolean replaces() {
     return request.overwrites() || staging.run() != null;
-  }
-
-  /** For a write that {@link #replaces}. */
-  private boolean replacesAllRows() {
-    return !request.overwrites()
-        || (request.replaced() instanceof Replaced.All
-            && !request.options().isSet(SfOption.REPLACE_WHERE));
   }
 
   private FormatWrite.Mode saveMode() {

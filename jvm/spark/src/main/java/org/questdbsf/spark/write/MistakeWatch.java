@@ -26,6 +26,7 @@ import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.IdleOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.TextColumns;
 
 /**
  * Warns, once each, of mistakes with which a write still succeeds: keys that are not unique, new
@@ -84,7 +85,11 @@ final class MistakeWatch {
    * name their tables.
    */
   List<Warning> addTextColumns(LaneSettings settings, List<TextColumn> ofTasks) {
-    return TextWarnings.of(settings, ofTasks, this::isFirst);
+    return ofTasks.stream()
+        .filter(column -> isFirst(column.subject()))
+        .map(column -> TextColumns.describe(column, settings.config().connectSettings()))
+        .map(text -> new Warning(WarningCode.STORED_AS_TEXT, text))
+        .toList();
   }
 
   /** Takes the clock changes that a batch has met, and returns a warning if any is new. */

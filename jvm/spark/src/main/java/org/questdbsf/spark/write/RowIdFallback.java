@@ -44,6 +44,7 @@ final class RowIdFallback {
   }
 
   private Checked runOnce(StartCheck check, long number) throws InterruptedException {
+    check.replaces(request.replaced());
     LaneSettings settings = check.run(number, request.plan().stream());
     return new Checked(settings, check.warnings(), check.omittedColumns());
   }

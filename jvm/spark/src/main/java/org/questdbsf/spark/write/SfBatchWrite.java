@@ -77,8 +77,8 @@ final class SfBatchWrite implements BatchWrite {
     retriedWrites = job.claimRowIds();
     if (staged != null) {
       job.stage();
-    } else {
-      run.omitted().ifPresent(OmittedColumns::beforeAppend);
+      boolean atomic = run.options().on(SfOption.ATOMIC);
+      run.omitted().ifPresent(columns -> staged.keepValuesOf(columns, atomic));
     }
     if (arrangement != null) {
       arrangement.random().warn(run);
@@ -125,7 +125,6 @@ final class SfBatchWrite implements BatchWrite {
             });
       } else {
         review(messages, null);
-        run.omitted().ifPresent(columns -> columns.beforeCommit(timesOf(messages)));
         job.commitStaged(SfCommitMessage.sent(messages));
         StagedRun.afterCommit(() -> committed(messages));
       }
@@ -147,9 +146,6 @@ final class SfBatchWrite implements BatchWrite {
     } else {
       run.copiedFromStaging(timesOf(messages));
     }
-    try (var scope = logContext().open()) { // a staged commit may end on another thread
-      run.omitted().ifPresent(columns -> columns.wrote(timesOf(messages)));
-    }
     SfCommitMessage.checkDuplicates(run, results.job(), messages);
     job.committed(SfCommitMessage.reports(messages));
     afterCommit.run();
@@ -166,9 +162,6 @@ final class SfBatchWrite implements BatchWrite {
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
       job.aborted(exact.abort(SfCommitMessage.reports(results.receive())));
-      if (staged == null) {
-        run.omitted().ifPresent(OmittedColumns::wroteAtAnyTime);
-      }
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
       WarningLog.warn(
           LOG,

@@ -40,7 +40,8 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
       if (context.isLocal()) {
         LanePools.shared().prepareDisk(request.options());
       }
-      return request.isStaged() ? staging.stage(checked) : checked;
+      boolean isStaged = request.isStaged() || checked.omitted().isPresent();
+      return isStaged ? staging.stage(checked) : checked;
     } catch (InterruptedException e) {
       staging.close();
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));

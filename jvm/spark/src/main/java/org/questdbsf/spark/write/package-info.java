@@ -39,7 +39,6 @@
  *
  * <p>{@code MistakeWatch} warns of likely mistakes, such as the {@code Collisions} in a {@code
  * KeySample}, which gets its rows from {@code TaskKeys} and compares them by {@code ValueHash}.
- * {@code TextWarnings} words its warnings of numbers that are stored as text.
  *
  * <p>Must not depend on: the catalog, or repairs.
  */

@@ -52,10 +52,10 @@ class TimeChoiceTest {
           now() a, now() b            | b                 |                       |
           now() a, now() b            |                   | TIMESTAMP_CHOSEN      | timestamp=a
           now() a, now() b            | gone              | TIMESTAMP_CHOSEN      | timestamp=a
-          '2026-01-01' a              |                   | SERVER_TIMESTAMP_USED | to_timestamp
-          now() a                     | _server_timestamp | SERVER_TIMESTAMP_USED | timestamp=a
+          '2026-01-01' a              |                   |                       |
+          now() a                     | _server_timestamp |                       |
           """)
-  void warnsOnlyOfAChoiceAmongSeveralAndOfTheServersTime(
+  void warnsOnlyOfAChoiceAmongSeveral(
       String columns, String former, WarningCode code, String advice) {
     StructType schema = TestSpark.SESSION.sql("SELECT " + columns).schema();
     var catalog = new CatalogOptions(Map.of("addr", "127.0.0.1:" + TestSpark.SERVER.port()));

@@ -28,6 +28,7 @@ import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
+import org.questdbsf.spark.Errors;
 
 /** Tests the errors and warnings of writes to a table that is filled from Kafka. */
 class KafkaTableTest extends WithTestServer {
@@ -86,21 +87,23 @@ class KafkaTableTest extends WithTestServer {
   @CsvSource({
     "true,  json_schema=open BOOLEAN,                    true",
     "false, json_schema=open BOOLEAN,                    false",
-    "true,  json_schema=open BOOLEAN NOT NULL,           false",
+    "true,  json_schema=open BOOLEAN NOT NULL,           true",
     "true,  json_schema=open BOOLEAN;nulls_boolean=zero, false",
     "true,  json_schema=open STRING,                     false",
   })
-  void anOptionalFlagWarnsIfOlderRowsExist(boolean hasRows, String more, boolean warns)
+  void aNewFlagIsRejectedIfOlderRowsExist(boolean hasRows, String more, boolean isRejected)
       throws Exception {
     if (hasRows) {
       server.sql("INSERT INTO %s VALUES (0, 'rides', 0, 0)".formatted(table));
     }
     SfOptions options = SfOptions.of(options("json_column=value;" + more));
     StartCheck check = new StartCheck(options, MESSAGES, false, table);
-    check.run(1, /* stream= */ null);
-    assertEquals(
-        warns ? List.of(WarningCode.BOOLEAN_COLUMN_ADDED) : List.of(),
-        check.warnings().stream().map(Warning::code).toList());
+    if (isRejected) {
+      Errors.of(ErrorCode.TABLE_MISMATCH, () -> check.run(1, null), "declare the field as STRING");
+    } else {
+      check.run(1, /* stream= */ null);
+      assertEquals(List.of(), check.warnings());
+    }
   }
 
   @Test

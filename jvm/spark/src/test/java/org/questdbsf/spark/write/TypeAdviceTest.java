@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.spark.Errors;
+import org.questdbsf.error.ErrorCode;
 
 /** The advice to change a column's type works, and says what happens to the stored values. */
 class TypeAdviceTest extends WithTestServer {
@@ -106,20 +107,22 @@ class TypeAdviceTest extends WithTestServer {
       textBlock =
           """
           VARCHAR | '9'     | INT          | 10    | not an integer   | LONG 9 null 10
-          SYMBOL  | '9.5'   | LONG         | 10    | not a number     | DOUBLE 9.5 null 10
+          VARCHAR | '9.5'   | LONG         | 10    | not a number     | DOUBLE 9.5 null 10
           STRING  | '9.5'   | DOUBLE       | 10.25 | not a number     | DOUBLE 9.5 null 10.25
           VARCHAR | '9'     | FLOAT        | 0.5   | not a number     | DOUBLE 9 null 0.5
           VARCHAR | null    | BOOLEAN      | true  | become false     | BOOLEAN false false true
           VARCHAR | null    | TIMESTAMP    | 1000  | becomes null     | TIMESTAMP null null 1970-01-01T00:00:00.001Z
           SYMBOL  | null    | DATE         | 1     | becomes null     | TIMESTAMP null null 1970-01-02T00:00:00Z
           """)
-  void aTextColumnWarnsOnceWithAStatementThatWorks(
+  void aTextColumnFailsWithAStatementThatWorks(
       String column, String stored, String type, String value, String loss, String result)
       throws Exception {
     create(table, column, "", stored, "'n/a'");
-    follow(only(write(type, value), table, "'order by'", loss, "stop the table's writers"));
-    assertEquals(result, column());
+    String error = rejection(type, value);
+    Errors.says(error, table, "'order by'", loss, "stop the table's writers");
+    follow(error);
     assertEquals(List.of(), write(type, value));
+    assertEquals(result, column());
   }
 
   /** The statements are not run, because this QuestDB is too old to convert text to a DECIMAL. */
@@ -132,37 +135,34 @@ class TypeAdviceTest extends WithTestServer {
           VARCHAR | DECIMAL(38,2)  | DECIMAL(38,2)
           SYMBOL  | DECIMAL(30,20) | VARCHAR DECIMAL(38,20)
           """)
-  void decimalsGetRoomForOtherStoredValues(String column, String type, String steps)
-      throws Exception {
+  void decimalsGetRoomForOtherStoredValues(String column, String type, String steps) {
     create(table, column, "");
     assertEquals(
         steps,
         ALTER
-            .matcher(only(write(type, "9.5"), "more digits"))
+            .matcher(rejection(type, "9.5"))
             .results()
             .map(statement -> statement.group().replaceFirst(".* TYPE ", ""))
             .collect(Collectors.joining(" ")));
   }
 
   @Test
-  void aSecondWriteRepeatsNoWarning() throws Exception {
-    create(table, "VARCHAR", "");
-    only(write("DOUBLE", "1.5"));
-    assertEquals(List.of(), write("LONG", "2"));
-  }
-
-  @Test
-  void textAndRequestedTextGetNoWarning() throws Exception {
+  void textAndRequestedTextAndIntegersAsSymbolsPass() throws Exception {
     create(table, "SYMBOL", "");
     assertEquals(List.of(), write("STRING", "1.5"));
-    assertEquals(List.of(), write("LONG", "2", "column_types", "`order by` SYMBOL"));
-    only(write("LONG", "2"), "add `order by` SYMBOL to column_types");
+    assertEquals(List.of(), write("DOUBLE", "2.5", "column_types", "`order by` SYMBOL"));
+    assertEquals(List.of(), write("LONG", "2"));
+    assertEquals("SYMBOL 1.5 2.5 2", column());
+    Errors.says(rejection("DOUBLE", "2.5"), "add `order by` SYMBOL to column_types");
   }
 
   @Test
-  void aRequestedNumberDoesNotChangeTheTable() throws Exception {
+  void aRequestedNumberDoesNotChangeTheTable() {
     create(table, "VARCHAR", "");
-    only(write("STRING", "1.5", "column_types", "`order by` DOUBLE"), "TYPE DOUBLE");
+    Errors.of(
+        ErrorCode.TABLE_MISMATCH,
+        () -> write("STRING", "1.5", "column_types", "`order by` DOUBLE"),
+        "TYPE DOUBLE");
   }
 
   @Test
@@ -187,23 +187,27 @@ class TypeAdviceTest extends WithTestServer {
   }
 
   @Test
-  void manyColumnsShareTheLastWarning() throws Exception {
+  void oneErrorNamesAllColumns() {
     String columns =
         IntStream.range(0, 40).mapToObj(i -> "c" + i + " @, ").collect(Collectors.joining());
     server.sql(
         "CREATE TABLE %s (%s ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
             .formatted(table, columns.replace("@", "VARCHAR")));
     StructType schema = StructType.fromDDL(columns.replace("@", "DOUBLE") + "ts TIMESTAMP");
-    Object[] values = IntStream.range(0, 41).mapToObj(i -> i < 40 ? (Object) 1.5 : TIME).toArray();
-    List<String> warnings = OneTask.creatingTable(schema, options()).write(List.of(row(values)));
-    assertEquals(33, warnings.size());
-    Errors.says(warnings.get(32), ".c32,", ".c39.");
+    Errors.of(
+        ErrorCode.TABLE_MISMATCH,
+        () -> OneTask.creatingTable(schema, options()),
+        "'c0'",
+        "[c1, ",
+        "c39]");
   }
 
   @Test
-  void aTextKeyGetsNoStatement() throws Exception {
-    create(table, "SYMBOL", KEYED, "'07'");
-    assertFalse(only(write("INT", "7"), "deduplication key").contains("ALTER"));
+  void aTextKeyGetsNoStatement() {
+    create(table, "VARCHAR", KEYED, "'07'");
+    String error = rejection("INT", "7");
+    Errors.says(error, "deduplication key");
+    assertFalse(error.contains("ALTER"), error);
   }
 
   private String rejection(String type, String value) {

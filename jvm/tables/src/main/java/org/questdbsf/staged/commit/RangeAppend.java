@@ -78,6 +78,7 @@ final class RangeAppend {
       throws SqlFailure, InterruptedException {
     staging.checks(rows).requireWithinTtl(/* replaced= */ TimeRanges.none());
     staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
+    staging.checks(rows).requireNoValueErased(staging.kept());
   }
 
   /** The count in the claim cannot serve here, because it predates the lock. */

@@ -167,7 +167,7 @@ public final class StagingCommit {
       return Outcome.NOTHING;
     }
     // A creation that has turned into an append was never promised a single transaction.
-    boolean atomic = !request.isCreation();
+    boolean atomic = !request.isCreation() && staging.kept().atomic();
     return new RangeAppend(context).run(staging, rows, timedByServer, atomic);
   }
 }

@@ -50,7 +50,7 @@ public record StagedRequest(StagingTables names, Replaced replaced, IfNameTaken 
                 .formatted(isCreation() ? "create" : change, table(), why))
         .advising(
             "This write needs a server that lets this user create, alter, rename and drop tables;"
-                + " or use a plain mode(\"append\").");
+                + " or use a plain mode(\"append\") with all columns of the table.");
   }
 
   /** As the above, for a statement that has failed. */

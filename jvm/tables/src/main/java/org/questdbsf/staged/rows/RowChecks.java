@@ -13,6 +13,8 @@ import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.request.KeptValues;
+import org.questdbsf.staged.server.RowFilter;
 
 /**
  * Checks a write's new rows before they are moved from its temporary staging table to the user's
@@ -91,6 +93,26 @@ public record RowChecks(
         ? "To store the new rows beside those, keep the condition, and " + KafkaKeys.RECIPE
         : "Leave those new rows out, or name the old ones in the condition if they should"
             + " be replaced.";
+  }
+
+  /** Rejects rows that would replace a stored row which has a value in a column that they lack. */
+  public void requireNoValueErased(KeptValues kept) throws SqlFailure, InterruptedException {
+    if (kept.conditions().isEmpty() || span.isEmpty() || target.keepsFirstRowPerKey()) {
+      return;
+    }
+    db.requireApplied(target.name());
+    KeyCover cover = new KeyCover(db, target.table(), staging, rows);
+    for (String hasValue : kept.conditions()) {
+      RowFilter filter = new RowFilter(hasValue, hasValue, target.table().columns().keySet());
+      long erased = cover.countSharedKeys(RowSet.of(span, filter));
+      if (erased > 0) {
+        throw Obstacle.of(
+                ErrorCode.COLUMNS_OMITTED,
+                "the new rows lack the %s, and would erase the values of %s stored rows that have the same deduplication keys"
+                    .formatted(kept.columns(), erased))
+            .advising(kept.advice());
+      }
+    }
   }
 
   /** Refuses rows for read-only partitions, except those that the write will have removed. */

@@ -28,6 +28,7 @@ import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.request.KeptValues;
 
 /**
  * The staging table of a running write: a temporary table that collects the rows of Spark's tasks
@@ -96,6 +97,8 @@ public final class Staging {
 
   /** Null before {@link #finish}. */
   private FinishedTable finished;
+
+  private KeptValues kept = KeptValues.NONE;
 
   /**
    * Creates the staging table.
@@ -339,6 +342,15 @@ public final class Staging {
                   .formatted(oldRows == 1 ? "a row" : oldRows + " rows"))
           .advising("Check the export or the feed that fills json_column.");
     }
+  }
+
+  /** Makes an append fail if it would erase one of these values. */
+  public void keep(KeptValues values) {
+    kept = values;
+  }
+
+  public KeptValues kept() {
+    return kept;
   }
 
   public boolean isNumbered() {

@@ -71,6 +71,10 @@ import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
+import org.questdbsf.spark.plan.OwnTimestamps;
+import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.metadata.StoredValues;
+import org.questdbsf.spark.plan.TextColumns;
 
 /**
  * Runs on the driver before the first row of a query run: checks the options and the schema, and
@@ -88,7 +92,8 @@ public final class StartCheck {
   @Nullable private final EnclosingBatch enclosing;
   private final List<Warning> warnings = new ArrayList<>();
 
-  private List<Warning> ofNewColumns = List.of();
+  @Nullable private Replaced replaced; // null for an append
+  @Nullable private OmittedColumns omitted;
   private SfOptions options;
   private SenderConfig config;
   private ServerProbe probe;
@@ -202,13 +207,8 @@ public final class StartCheck {
    * @param outage why no server has checked the table; null if one has
    * @param outageMillis how long the write would wait for a server; 0 for no limit
    * @param newColumns the statements that add the columns which the rows would add
-   * @param warnings about those columns, which the write will no longer find new
    */
-  public record Setup(
-      @Nullable String outage,
-      long outageMillis,
-      List<String> newColumns,
-      List<Warning> warnings) {}
+  public record Setup(@Nullable String outage, long outageMillis, List<String> newColumns) {}
 
   /**
    * Checks and creates the table as {@link #run} does, and records the types of its new columns.
@@ -220,8 +220,7 @@ public final class StartCheck {
     return new Setup(
         server == null || postponed ? note : null,
         config.reconnectMaxDurationMillis(),
-        admitted == null ? List.of() : spec.additionsTo(admitted),
-        ofNewColumns);
+        admitted == null ? List.of() : spec.additionsTo(admitted));
   }
 
   /** After {@link #run}: the warnings of a stream's query and checkpoint. */
@@ -322,7 +321,7 @@ public final class StartCheck {
     }
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
-      OptionRules.checkServerTime(options);
+      chooseTimestamp(table);
     }
     requireKeysForVersions();
     fitToRecord();
@@ -345,14 +344,69 @@ public final class StartCheck {
       }
       admit(reach);
     }
-    if (live != null) {
-      var added = new NewBooleans(new SqlOverHttp(probe.bounded()), server, live);
-      ofNewColumns = added.warnings(options, plan, schema);
-      warnings.addAll(ofNewColumns);
-    }
+    checkValues(reach);
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       warnOfMissingRows();
     }
+  }
+
+  /** Gives a new table the rows' only timestamp column. */
+  private void chooseTimestamp(@Nullable String table) {
+    var own = new OwnTimestamps(options, plan, /* table= */ null);
+    boolean creates = tableState.equals(WritePreview.MISSING) && options.createsTable();
+    if (creates && own.only().isPresent()) {
+      options = options.with(SfOption.TIMESTAMP, own.only().get());
+      plan = SchemaCheck.plan(options, schema, null);
+      return;
+    }
+    OptionRules.checkServerTime(options);
+    if ((creates || table == null) && own.rejection().isPresent()) {
+      throw own.rejection().get();
+    }
+  }
+
+  /** Rejects a write that would invent or erase values. Comes after the table's own checks. */
+  private void checkValues(Reach reach) throws InterruptedException {
+    TableDescription table = live == null ? admitted : live;
+    if (table == null) {
+      return;
+    }
+    Optional<SfException> ofTimes = new OwnTimestamps(options, plan, table).rejection();
+    if (ofTimes.isPresent()) {
+      throw ofTimes.get();
+    }
+    if (!plan.textColumns().isEmpty()) {
+      throw TextColumns.rejection(plan.textColumns(), config.connectSettings());
+    }
+    var stored = new StoredValues(new SqlOverHttp(probe.bounded()), server, table);
+    var rules = new ValueRules(stored, options, plan, schema);
+    boolean mayReplaceAll = // a preview is not told the save mode
+        reach == Reach.READ ? options.on(SfOption.ALLOW_TRUNCATE) : replaced instanceof Replaced.All;
+    if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
+      rules.checkNewColumns();
+    }
+    if (reach == Reach.READ && !streaming && enclosing == null) {
+      rules.checkZeros(/* resumes= */ false);
+    }
+    if (reach != Reach.CREATE) {
+      return; // the other rules depend on the save mode, or on the stream's checkpoint
+    }
+    if (streaming) {
+      EnclosingBatch first = MicroBatches.enclosingBatch();
+      rules.checkStream(/* resumes= */ first != null && first.number() > 0);
+      return;
+    }
+    omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);
+    if (!omitted.isEmpty() && !staged) {
+      LOG.info("The rows lack the {}, so they are staged to check that no value is lost.", omitted);
+      staged = true;
+      admit(reach); // a staged write needs more of the table's description
+    }
+  }
+
+  /** Says which old rows the write replaces; null for an append. */
+  public void replaces(@Nullable Replaced rows) {
+    replaced = rows;
   }
 
   /** Warns as a read does if the table lacks rows until a staged write restores them. */
@@ -456,7 +510,7 @@ public final class StartCheck {
   }
 
   private void collectWarnings() {
-    if (plan.designated() == null && !options.on(SfOption.SERVER_TIMESTAMP)) {
+    if (new OwnTimestamps(options, plan, live).fallBackToServer()) {
       String cause =
           connectFailure == null
               ? "timestamp is not set, so"
@@ -608,9 +662,7 @@ public final class StartCheck {
       }
       OnMissingTable onMissing = reach == Reach.READ ? OnMissingTable.FAIL : onMissing();
       TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));
-      if (hasFixedRows()) {
-        check.leaveOmissions();
-      }
+      check.leaveOmissions();
       // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
       boolean expires = live != null && live.ttl().isPresent();
       check.admitAsOfRun(server, staged || expires && options.commitOn().onDisk());
@@ -625,16 +677,9 @@ public final class StartCheck {
     }
   }
 
-  /** Whether the write will know the times of all its rows, unlike a stream or its batches. */
-  private boolean hasFixedRows() {
-    return !streaming && (enclosing == null || staged);
-  }
-
-  /** After {@link #run}: the columns of which the write itself must warn, if there are any. */
+  /** After {@link #run}: the omitted columns whose values a staged commit must keep, if any. */
   public Optional<OmittedColumns> omittedColumns() {
-    return admitted == null || !hasFixedRows()
-        ? Optional.empty()
-        : OmittedColumns.of(new SqlOverHttp(probe.bounded()), server, spec, admitted);
+    return Optional.ofNullable(omitted).filter(columns -> !columns.isEmpty());
   }
 
   /** Throws a refusal that will last, and leaves any other to the lanes. */

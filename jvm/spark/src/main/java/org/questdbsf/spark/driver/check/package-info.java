@@ -6,6 +6,8 @@
  * without a write. {@code MicroBatches} finds the stream of a write in {@code foreachBatch}, and
  * {@code RowIdClaims} keeps the row ids of its writes apart.
  *
+ * <p>{@code ValueRules} rejects columns that would invent or erase values.
+ *
  * <p>Must not depend on: {@code spark.driver}.
  */
 @org.questdbsf.Internal

@@ -77,7 +77,6 @@ public final class TablePreparation {
 
   private boolean tryComplete(StartCheck.Setup setup, Wait wait) throws InterruptedException {
     SenderConfig config = ReadOptions.connectionOf(options);
-    setup.warnings().forEach(warnings);
     try {
       setup.newColumns().forEach(alter -> StatementRun.run(alter, config, context, true, warnings));
       views.run(config, context, warnings);

@@ -13,6 +13,8 @@ import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.request.KeptValues;
+import org.questdbsf.admission.OmittedColumns;
 
 /**
  * A {@link StagedWrite} within its Spark statement. It shows the write's steps, and closes the
@@ -154,6 +156,13 @@ public final class StagedRun {
   /** See {@link OpenWrite#expectFreshIds}. */
   public long expectFreshIds(String column) {
     return open.expectFreshIds(column);
+  }
+
+  /** Makes an append fail if it would erase a value of these columns; see {@link KeptValues}. */
+  public void keepValuesOf(OmittedColumns columns, boolean atomic) {
+    open.keep(
+        new KeptValues(
+            columns.valueConditions(), columns.toString(), columns.adviceToKeep(), atomic));
   }
 
   StagedStep step() {

@@ -1,0 +1,239 @@
+package org.questdbsf.spark;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.questdbsf.spark.TestSpark.SERVER;
+import static org.questdbsf.spark.TestSpark.SESSION;
+
+import java.util.Arrays;
+import java.util.Map;
+import org.apache.spark.api.java.function.VoidFunction2;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.streaming.DataStreamWriter;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.fixture.Logs;
+
+/** A write invents and erases no value, and only a write that would do so is rejected. */
+@ExtendWith(TestSpark.class)
+class ValueRulesTest {
+  private static final String TS = "timestamp_seconds(0) ts";
+  private static final String KEYS = "DEDUP UPSERT KEYS(ts, id)";
+
+  private final String table = TestSpark.uniqueTable();
+  private final String addr = "127.0.0.1:" + SERVER.port();
+  private final String source = TestSpark.temporary("in").toString();
+  private final String checkpoint = TestSpark.temporary("cp").toString();
+
+  private void sql(String statement) {
+    SERVER.sql(statement.replace("@", table));
+    SERVER.awaitApplied(table);
+  }
+
+  /** The table has the row with ID 1, which has this value in the column {@code v}. */
+  private void create(String type, String value, String keys) {
+    sql(
+        "CREATE TABLE @ (ts TIMESTAMP, id LONG, v %s) TIMESTAMP(ts) PARTITION BY DAY WAL %s"
+            .formatted(type, keys));
+    sql("INSERT INTO @ VALUES (0, 1, %s)".formatted(value));
+  }
+
+  private String stored(String columns) {
+    SERVER.awaitApplied(table);
+    String query = "SELECT %s FROM %s ORDER BY id".formatted(columns, table);
+    return Arrays.deepToString(SERVER.query(query).toArray());
+  }
+
+  private void save(Dataset<Row> rows, String mode, Map<String, String> options) {
+    var writer = rows.write().format("questdb-sf").mode(mode).option("addr", addr).options(options);
+    (options.containsKey("table_column") ? writer : writer.option("table", table)).save();
+  }
+
+  private void append(String columns, Map<String, String> options) {
+    save(SESSION.sql("SELECT " + columns), "append", options);
+  }
+
+  private void inCatalog(String statement) {
+    SESSION.conf().set("spark.sql.catalog.value_rules", QuestDbCatalog.class.getName());
+    SESSION.conf().set("spark.sql.catalog.value_rules.addr", addr);
+    SESSION.sql(statement.replace("@", "value_rules." + table));
+  }
+
+  private static void fails(Executable write, String... words) {
+    Errors.says(assertThrows(Exception.class, write).getMessage(), words);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"VARCHAR, '''x'''", "BOOLEAN, true", "SHORT, 3", "DOUBLE[], ARRAY[1.0]"})
+  void anAppendFailsOnlyIfItWouldEraseAValue(String type, String value) {
+    create(type, value, KEYS);
+    Map<String, String> zeros = Map.of("nulls_boolean", "zero", "nulls_short", "zero");
+    final String before = stored("id, cast(v AS VARCHAR)");
+    fails(() -> append(TS + ", explode(array(1L, 2L)) id", zeros), "COLUMNS_OMITTED", "[v]");
+    assertEquals(before, stored("id, cast(v AS VARCHAR)"));
+    append(TS + ", 2L id", zeros);
+    append(TS + ", 2L id", zeros); // replaces a row that has no value
+    assertEquals("[[1], [2]]", stored("id"));
+  }
+
+  @Test
+  void theLastRowOfAnAppendStillWinsIfItIsStagedForTheCheck() {
+    create("INT", "7", KEYS);
+    append(TS + ", 2L id, explode(array(1, 2)) w", Map.of("atomic_max_bytes", "1"));
+    assertEquals("[[1, 7, null], [2, null, 2]]", stored("id, v, w"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"null", "allow", "overwrite"})
+  void valuesAreErasedOnRequest(String how) {
+    create("INT", "7", KEYS);
+    Dataset<Row> rows = SESSION.sql("SELECT " + TS + ", 1L id");
+    switch (how) {
+      case "null" -> save(rows.selectExpr("*", "NULL v"), "append", Map.of());
+      case "allow" -> save(rows, "append", Map.of("allow", "COLUMNS_OMITTED"));
+      default -> save(rows, "overwrite", Map.of("allow_truncate", "on"));
+    }
+    assertEquals("[[1, null]]", stored("id, v"));
+  }
+
+  @Test
+  void sqlFollowsTheRulesAndMayStoreNumbersAsText() {
+    create("VARCHAR", "'x'", KEYS);
+    String row = "VALUES (timestamp_seconds(0), 1";
+    fails(() -> inCatalog("INSERT INTO @ (ts, id) " + row + ")"), "COLUMNS_OMITTED");
+    fails(() -> inCatalog("ALTER TABLE @ ADD COLUMN paid BOOLEAN"), "nulls_boolean=zero");
+    Dataset<Row> number = SESSION.sql("SELECT " + TS + ", 1L id, 2.5D v");
+    fails(() -> number.writeTo("value_rules." + table).append(), "as text");
+    assertEquals("[[x]]", stored("v"));
+    inCatalog("INSERT INTO @ " + row + ", 9.5D)");
+    assertEquals("[[9.5]]", stored("v"));
+    inCatalog("INSERT INTO @ (ts, id, v) " + row + ", 8)");
+    assertEquals("[[8]]", stored("v"));
+    inCatalog("TRUNCATE TABLE @");
+    inCatalog("ALTER TABLE @ ADD COLUMN paid BOOLEAN");
+  }
+
+  private void feed(long id) {
+    SESSION.range(id, id + 1, 1, 1).write().mode("append").parquet(source);
+  }
+
+  private StreamingQuery start(boolean inForeachBatch) throws Exception {
+    DataStreamWriter<Row> writer =
+        SESSION.readStream().schema("id LONG").parquet(source).selectExpr(TS, "id").writeStream();
+    writer.option("checkpointLocation", checkpoint);
+    VoidFunction2<Dataset<Row>, Long> each = (rows, batch) -> save(rows, "append", Map.of());
+    return inForeachBatch
+        ? writer.foreachBatch(each).start()
+        : writer.format("questdb-sf").option("addr", addr).option("timestamp", "ts").start(table);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anAddedColumnStopsOnlyARestartAfterItHasValues(boolean inForeachBatch) throws Exception {
+    create("INT", "null", KEYS);
+    feed(2);
+    StreamingQuery running = start(inForeachBatch);
+    running.processAllAvailable();
+    sql("ALTER TABLE @ ADD COLUMN paid BOOLEAN");
+    running.stop();
+    feed(3);
+    running = start(inForeachBatch);
+    running.processAllAvailable();
+    sql("ALTER TABLE @ ADD COLUMN open BOOLEAN");
+    sql("INSERT INTO @ (ts, id, v, open) VALUES (0, 1, 7, true)");
+    feed(4);
+    running.processAllAvailable();
+    running.stop();
+    feed(1);
+    fails(() -> start(inForeachBatch).processAllAvailable(), "nulls_boolean=zero");
+    sql("ALTER TABLE @ DROP COLUMN open");
+    fails(() -> start(inForeachBatch).processAllAvailable(), "COLUMNS_OMITTED");
+    assertEquals("[[1, 7], [2, null], [3, null], [4, null]]", stored("id, v"));
+  }
+
+  @Test
+  void aStreamWithRowIdsMayLackAColumn() throws Exception {
+    sql(
+        "CREATE TABLE @ (ts TIMESTAMP, id LONG, v INT, sf_row_id UUID) TIMESTAMP(ts)"
+            + " PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts, sf_row_id)");
+    sql("INSERT INTO @ (ts, id, v) VALUES (0, 1, 7)");
+    feed(2);
+    Dataset<Row> rows = SESSION.readStream().schema("id LONG").parquet(source).selectExpr(TS, "id");
+    TestSpark.sink(rows, SERVER.port(), table).option("exactly_once", "on").start().awaitTermination();
+    assertEquals("[[1, 7], [2, null]]", stored("id, v"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"BOOLEAN, true, nulls_boolean", "BYTE, 1, nulls_byte", "SHORT, 1, nulls_short"})
+  void aColumnWithoutNullIsOmittedOrAddedOnlyWithItsOption(
+      String type, String value, String option) throws Exception {
+    create(type, value, "");
+    String added = "%s, 3L id, %2$s v, %2$s w".formatted(TS, value);
+    fails(() -> append(TS + ", 2L id", Map.of()), "TABLE_MISMATCH", option + "=zero");
+    fails(() -> append(added, Map.of("column_types", "w " + type)), "'w'", option + "=zero");
+    assertEquals("[[1]]", stored("id"));
+    String log = Logs.of(() -> append(TS + ", 2L id", Map.of(option, "zero")));
+    assertFalse(log.contains("OPTION_IGNORED"), log);
+    append(added, Map.of("column_types", "w " + type, option, "zero"));
+    assertEquals("[[1], [2], [3]]", stored("id"));
+  }
+
+  @Test
+  void anOverwriteOfAllRowsMayAddAFlag() {
+    create("INT", "7", "");
+    Dataset<Row> rows = SESSION.sql("SELECT " + TS + ", 2L id, true paid");
+    save(rows, "overwrite", Map.of("allow_truncate", "on"));
+    assertEquals("[[2, true]]", stored("id, paid"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"BOOLEAN, 1 w, nulls_boolean=zero", "VARCHAR, 2.5D v, as text"})
+  void aTaskChecksATableThatRowsName(String type, String column, String words) {
+    create(type, "null", "");
+    Map<String, String> options =
+        Map.of(
+            "table_column", "name",
+            "timestamp", "ts",
+            "on_row_error", "dead_letter",
+            "dead_letter_dir", source);
+    fails(() -> append("%s, 2L id, '%s' name, %s".formatted(TS, table, column), options), words);
+    assertEquals("[[1]]", stored("id"));
+  }
+
+  @Test
+  void onlyRowsWithoutATimestampGetTheServersUnasked() {
+    create("TIMESTAMP", "null", "");
+    fails(() -> append("now() seen, 2L id", Map.of()), "CONFIG_MISSING", "timestamp=seen");
+    fails(() -> append("current_date() day, 2L id", Map.of()), "timestamp=day");
+    fails(() -> append("now() v, 2L id", Map.of()), "Add a column 'ts'");
+    append("3L id", Map.of());
+    append("now() v, 4L id", Map.of("server_timestamp", "on"));
+    assertEquals("[[1], [3], [4]]", stored("id"));
+  }
+
+  @Test
+  void theHiddenTimestampIsAlwaysTheServers() {
+    inCatalog("CREATE TABLE @ (id BIGINT, a TIMESTAMP, b TIMESTAMP)");
+    append("now() a, 1L id", Map.of());
+    assertEquals("[[1]]", stored("id"));
+  }
+
+  @Test
+  void aNewTableTakesTheOnlyTimestamp() {
+    Map<String, String> creates = Map.of("create_table", "on");
+    fails(() -> append("now() a, now() b, 1L id", creates), "[a, b]");
+    for (int run = 0; run < 2; run++) {
+      append("timestamp_seconds(5) seen, current_date() day, 1L id", creates);
+    }
+    assertEquals("[[5000000], [5000000]]", stored("cast(seen AS LONG)"));
+    String designated = "SELECT designatedTimestamp FROM tables() WHERE table_name = '%s'";
+    assertEquals("seen", SERVER.query(designated.formatted(table)).get(0)[0]);
+  }
+}
