@@ -47,7 +47,9 @@ final class MissingKeys {
                   + " rows' own time range in an overwrite with allow_truncate=on, which gives"
                   + " IDs, and deletes all stored rows of that range. To add rows beside stored"
                   + " ones, fill the column with uuid() and set atomic=on, or set exactly_once=on"
-                  + " in a stream. Keep the table's keys, which its stream needs");
+                  + " in a stream. To correct stored rows, use UPDATE, or select the metadata"
+                  + " column sf_row_id when you read them. Keep the table's keys, which its stream"
+                  + " needs");
     }
     return ("the rows lack '%s', a DEDUP key of the table, so rows that differ only in it would"
             + " replace each other; give them that column, or change the table's keys")

@@ -44,7 +44,8 @@ final class CorrectedPaths {
                         Escaping.excerpt(field), columns.stream().map(Column::name).toList()));
           }
         });
-    return new MessageLayout(recorded.zone(), recorded.rows(), recorded.nulls(), columns);
+    return new MessageLayout(
+        recorded.zone(), recorded.rows(), recorded.nulls(), columns, recorded.keys());
   }
 
   /**

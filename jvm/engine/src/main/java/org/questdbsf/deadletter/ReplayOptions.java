@@ -95,7 +95,7 @@ public final class ReplayOptions {
     }
     Set<String> nulls = new HashSet<>(recorded.nulls());
     nulls.addAll(nulls());
-    return new MessageLayout(recorded.zone(), recorded.rows(), nulls, amended);
+    return new MessageLayout(recorded.zone(), recorded.rows(), nulls, amended, recorded.keys());
   }
 
   private Map<String, String> formats() {

@@ -208,16 +208,21 @@ public enum ErrorCode {
       "TODO advice for AMBIGUOUS_LOCAL_TIME."),
 
   ROWS_MERGED(
-      "TODO ROWS_MERGED.",
-      "TODO advice for ROWS_MERGED."),
+      "Different rows of a staged write or of one JSON message have the same timestamp and"
+          + " deduplication keys, so the table would keep only one of them.",
+      "Add a key that tells the rows apart, or set `version_column`. With `allow`, the last row"
+          + " that a task sends wins."),
 
   NULL_DEDUP_KEY(
-      "TODO NULL_DEDUP_KEY.",
-      "TODO advice for NULL_DEDUP_KEY."),
+      "A JSON message lacks the field of a deduplication key, or an appended row has a null"
+          + " `sf_row_id` or Kafka key. Such rows would replace each other.",
+      "Give each row its keys, as the message shows. With `allow`, the null keys are stored."),
 
   KAFKA_KEYS_COPIED(
-      "TODO KAFKA_KEYS_COPIED.",
-      "TODO advice for KAFKA_KEYS_COPIED."),
+      "An append has read `topic`, `partition` and `offset` from its own table, so each row would"
+          + " replace its source.",
+      "Give derived rows their own keys, as the message shows. To correct rows, use `UPDATE`,"
+          + " `MERGE` or `allow`."),
 
   // Lifecycle
   SENDER_CLOSED("The `Sender` was used after it was closed.", "Open a new `Sender`."),

@@ -102,20 +102,10 @@ public enum WarningCode {
       "An upsert or an overwrite lacks some of the table's columns, so they become null in the rows"
           + " that it replaces.",
       "Write all columns."),
-  NULL_DEDUP_KEY(
-      Kind.RISK,
-      "Stored messages lack the field of a deduplication key, so their rows may replace each"
-          + " other.",
-      "Declare the field `NOT NULL`, so that such messages are rejected."),
   NULL_ROW_ID(
       Kind.RISK,
       "Rows have no `sf_row_id`, so those with the same timestamp replace each other.",
       "Give each row an ID of its own, as the message shows."),
-  ROW_ID_COPIED(
-      Kind.RISK,
-      "`sf_row_id` was read from the target table, so each new row replaces the stored row with"
-          + " that ID.",
-      "That is right for a correction. To add rows, give them new IDs, as the message shows."),
   ROW_ID_NONDETERMINISTIC(
       Kind.RISK,
       "With `exactly_once`, a repeated micro-batch may get other timestamps or row IDs.",
@@ -147,17 +137,6 @@ public enum WarningCode {
           + " keeps its outdated row.",
       "Write all groups and filter when you read, or use complete mode with an overwrite in"
           + " `foreachBatch`. See `streaming-writes.md`."),
-  NULL_KAFKA_KEY(
-      Kind.RISK,
-      "Appended rows have a null `topic`, `partition` or `offset`, which are the table's"
-          + " deduplication keys, so those with the same timestamp may replace each other.",
-      "Delete those rows, and write them again with the keys that the message shows. See"
-          + " `job.md`."),
-  KAFKA_KEYS_COPIED(
-      Kind.RISK,
-      "`topic`, `partition` and `offset` were read from the target table, so each new row replaces"
-          + " the stored row with those keys.",
-      "That is right for a correction. To add rows, give them new keys, as the message shows."),
 
   // Timestamps and types
   SERVER_TIMESTAMP_USED(

@@ -10,7 +10,11 @@ public final class FieldFault extends SfException {
   private final String field;
 
   FieldFault(String field, String fault) {
-    super(ErrorCode.VALUE_INVALID, fault);
+    this(ErrorCode.VALUE_INVALID, field, fault);
+  }
+
+  FieldFault(ErrorCode code, String field, String fault) {
+    super(code, fault);
     this.field = field;
   }
 

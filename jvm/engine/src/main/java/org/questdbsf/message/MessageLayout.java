@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.questdbsf.qwp.Names;
 
 /**
  * Where a message has its rows, and where each column's value is. A dead letter stores it, so that
@@ -15,9 +16,15 @@ import java.util.stream.IntStream;
  * @param zone of times without an offset
  * @param rows the path to the rows, on which each array is split; null if the message is one row
  * @param nulls the texts that mean null
+ * @param keys the columns that are deduplication keys, whose fields may be null but not absent
  */
 public record MessageLayout(
-    ZoneId zone, List<PathStep> rows, Set<String> nulls, List<Column> columns) {
+    ZoneId zone, List<PathStep> rows, Set<String> nulls, List<Column> columns, Set<String> keys) {
+  /** A layout without keys. */
+  public MessageLayout(ZoneId zone, List<PathStep> rows, Set<String> nulls, List<Column> columns) {
+    this(zone, rows, nulls, columns, Set.of());
+  }
+
   /**
    * One column.
    *
@@ -36,6 +43,17 @@ public record MessageLayout(
     }
   }
 
+  /** This layout with keys, given by their folded names. A NOT NULL field needs no such mark. */
+  public MessageLayout withKeys(Set<String> folded) {
+    Set<String> optional =
+        columns.stream()
+            .filter(column -> column.path != null && !column.required.equals(whole(column.path)))
+            .map(Column::name)
+            .filter(name -> folded.contains(Names.fold(name)))
+            .collect(Collectors.toSet());
+    return new MessageLayout(zone, rows, nulls, columns, optional);
+  }
+
   /** Whether the path of any column has a step. */
   boolean has(PathStep step) {
     return columns.stream().anyMatch(column -> column.path != null && column.path.contains(step));
@@ -50,6 +68,9 @@ public record MessageLayout(
     }
     if (!nulls.isEmpty()) {
       stored.put("nulls", nulls.stream().sorted().toList());
+    }
+    if (!keys.isEmpty()) {
+      stored.put("keys", keys.stream().sorted().toList());
     }
     stored.put("fields", columns.stream().map(MessageLayout::stored).toList());
     return stored;
@@ -94,7 +115,10 @@ public record MessageLayout(
         StoredLayout.has(stored, "nulls")
             ? Set.copyOf(StoredLayout.list(stored, "nulls", String::valueOf))
             : Set.of(),
-        StoredLayout.list(stored, "fields", MessageLayout::column));
+        StoredLayout.list(stored, "fields", MessageLayout::column),
+        StoredLayout.has(stored, "keys")
+            ? Set.copyOf(StoredLayout.list(stored, "keys", String::valueOf))
+            : Set.of());
   }
 
   private static Column column(Object stored) {

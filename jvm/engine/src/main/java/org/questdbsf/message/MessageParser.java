@@ -139,6 +139,9 @@ public final class MessageParser {
       if (column.required().contains(way.size() - 1)) {
         way.get(way.size() - 1).require();
       }
+      if (layout.keys().contains(column.name())) {
+        way.get(way.size() - 1).leadsToKey(column.name());
+      }
     }
     boolean rounds = rules.asDouble().contains(Names.fold(column.name()));
     var readers =

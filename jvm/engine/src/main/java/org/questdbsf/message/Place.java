@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.Observations.Tally;
 import org.questdbsf.net.JsonString;
+import org.questdbsf.error.ErrorCode;
 
 /**
  * A place in a message, with the places below it: the paths of all columns form a tree of these. It
@@ -43,6 +44,7 @@ final class Place {
   private final List<Use> uses = new ArrayList<>();
   private boolean folds;
   private boolean required;
+  private String dedupKey; // null unless such a column is here or below
 
   /** The slots of all columns here and below, but not on the further path to the rows. */
   private int[] slots = {};
@@ -100,6 +102,10 @@ final class Place {
 
   void require() {
     required = true;
+  }
+
+  void leadsToKey(String column) {
+    dedupKey = column;
   }
 
   void use(int slot, ValueReader reader) {
@@ -345,8 +351,12 @@ final class Place {
   }
 
   private void refuse(Object[] into, String why) {
+    refuse(into, ErrorCode.VALUE_INVALID, why);
+  }
+
+  private void refuse(Object[] into, ErrorCode code, String why) {
     reading.requireCare();
-    FieldFault fault = new FieldFault(name(), why);
+    FieldFault fault = new FieldFault(code, name(), why);
     for (int slot : slots) {
       into[slot] = fault;
     }
@@ -524,6 +534,12 @@ final class Place {
       addLostRow(MISSING + ", so there is no row" + holder.instead());
     } else if (required) {
       refuse(into, MISSING + ", but json_schema says NOT NULL" + holder.instead());
+    } else if (dedupKey != null) {
+      refuse(
+          into,
+          ErrorCode.NULL_DEDUP_KEY,
+          "it is missing in the message, so the deduplication key '%s' would be null%s"
+              .formatted(dedupKey, holder.instead()));
     } else if (!lacking) {
       reading.observations.add(lack);
     }

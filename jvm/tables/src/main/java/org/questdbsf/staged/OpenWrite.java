@@ -8,6 +8,7 @@ import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.rows.EqualKeys;
 
 /** A {@link StagedWrite} whose staging table takes the rows of its tasks. */
 public final class OpenWrite {
@@ -39,6 +40,11 @@ public final class OpenWrite {
   public long expectFreshIds(String column) {
     freshIds = new FreshIds(column, UUID.randomUUID().getMostSignificantBits());
     return freshIds.highHalf();
+  }
+
+  /** Makes the commit reject different rows with equal deduplication keys. */
+  public void reject(EqualKeys rule) {
+    staging.reject(rule);
   }
 
   /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */

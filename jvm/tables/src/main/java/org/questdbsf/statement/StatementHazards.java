@@ -40,7 +40,7 @@ record StatementHazards(
       } else if (statement.isAlter() && statement.clause().indexOf("rename") == 0) {
         warnOfLostTypes(target, statement.normalized());
       } else if (statement.contains("insert") && !statement.contains("rnd_uuid4")) {
-        warnOfSharedIds(target);
+        rejectSharedIds(target);
       }
     }
   }
@@ -79,29 +79,28 @@ record StatementHazards(
     return false;
   }
 
-  private void warnOfSharedIds(String target) throws SqlFailure, InterruptedException {
+  private void rejectSharedIds(String target) throws SqlFailure, InterruptedException {
     boolean listsColumns = String.join(" ", statement.clause()).startsWith("( ) ");
-    boolean omitsIds = listsColumns && !statement.normalized().contains(Names.ROW_ID);
     boolean readsTarget = statement.namesAfterFrom().contains(Names.fold(target));
     // The statement that restores a gap reads the target only to leave its rows out.
-    if ((!omitsIds && !readsTarget) || statement.contains("_staged_hash")) {
+    if ((!listsColumns && !readsTarget)
+        || statement.normalized().contains(Names.ROW_ID)
+        || statement.contains("_staged_hash")) {
       return;
     }
     List<String> keys = describe(target).map(TableDescription::dedupKeys).orElse(List.of());
     if (keys.stream().anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      warnings.accept(
-          new Warning(
-              omitsIds ? WarningCode.NULL_ROW_ID : WarningCode.ROW_ID_COPIED,
-              ("The INSERT into table '%s' %s. To add each row, list the column sf_row_id, and fill"
-                      + " it with rnd_uuid4(). Rows that were replaced by mistake must be restored"
-                      + " from their source.")
-                  .formatted(
-                      target,
-                      omitsIds
-                          ? "gives its rows no sf_row_id, so those with the same timestamp replace"
-                              + " each other"
-                          : "may copy sf_row_id from that table, so a new row replaces the stored"
-                              + " row with its timestamp and ID")));
+      throw new SfException(
+          ErrorCode.QUERY_FAILED,
+          ("the INSERT into table '%s' was not sent, because it %s. List the column sf_row_id, and"
+                  + " fill it with rnd_uuid4() to add each row.")
+              .formatted(
+                  target,
+                  listsColumns
+                      ? "gives its rows no sf_row_id, so those with the same timestamp would"
+                          + " replace each other"
+                      : "may copy sf_row_id from that table, so a new row would replace the"
+                          + " stored row with its timestamp and ID"));
     }
   }
 

@@ -2,6 +2,7 @@ package org.questdbsf.staged;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
@@ -14,13 +15,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.WarningCode;
-import org.questdbsf.fixture.Warnings;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.KeyCover;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.rows.RowChecks;
+import org.questdbsf.staged.rows.EqualKeys;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 
 /** A write accounts for each row that its tasks have sent, before it changes the table. */
 class CountingTest extends WithMeters {
@@ -119,45 +122,53 @@ class CountingTest extends WithMeters {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 2", "3, 0"})
-  void rowsThatRepeatedIdsMergeAreCounted(int ids, int merged) throws Exception {
-    create("");
-    sql("ALTER TABLE {} ADD COLUMN sf_row_id UUID");
-    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, sf_row_id)");
-    write = prepared(new Replaced.Times(THIRD));
-    write.chooseNumbering(List.of("v", "sf_row_id"), false);
-    write.open();
-    server.sql(
-        ("INSERT INTO %s (ts, v, sf_row_id, _staged_row) SELECT '2026-01-12', 1, to_uuid(x %% %s,"
-                + " 1), x FROM long_sequence(3)")
-            .formatted(write.stagingName(), ids));
-    commit(3, 0);
-    assertSum(96 + ids);
-    assertEquals(
-        merged == 0 ? List.of() : List.of(WarningCode.ROWS_MERGED), Warnings.codes(warnings));
-    warnings.forEach(
-        one -> assertTrue(one.message().startsWith(merged + " new rows"), one::message));
+  @ValueSource(strings = {"swap", "range", "rewrite", "dynamic", "atomic", "creation"})
+  void differentRowsWithEqualKeysChangeNothing(String kind) throws Exception {
+    open(kind, KEYS);
+    write.reject(new EqualKeys(/* version= */ null, /* keepsIdentical= */ false));
+    stage("2026-01-12T12:00", 1, 2);
+    SfException e = assertThrows(SfException.class, () -> commit(2, 0));
+    assertEquals(ErrorCode.ROWS_MERGED, e.code());
+    assertTrue(e.detail().contains("2 new rows at 2026-01-12T12:00:00Z"), e::detail);
+    if (!kind.equals("creation")) {
+      assertSum(120);
+    }
   }
 
+  /** Each staged row is a version and a value, in the order in which a task sends them. */
   @ParameterizedTest
-  @CsvSource({"null, 2", "x, 0"})
-  void rowsThatKafkaKeysMergeAreCounted(String offset, int merged) throws Exception {
-    create("");
-    sql("ALTER TABLE {} ADD COLUMN topic SYMBOL");
-    sql("ALTER TABLE {} ADD COLUMN \"partition\" INT");
-    sql("ALTER TABLE {} ADD COLUMN \"offset\" LONG");
-    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, topic, \"partition\", \"offset\")");
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          1:5 1:5         |         | false | 5
+          1:5 1:5         |         | true  |
+          1:5 1:null      |         | false |
+          1:5 2:5         |         | false |
+          1:5 2:6         | version | false | 6
+          1:4 1:5 2:6 2:6 | version | false | 6
+          1:4 2:5 2:6     | version | false |
+          """)
+  void onlyRowsThatNothingOrdersAreRejected(
+      String rows, String version, boolean keepsIdentical, Long stored) throws Exception {
+    create(KEYS);
+    sql("ALTER TABLE {} ADD COLUMN version LONG");
     write = prepared(new Replaced.Times(THIRD));
-    write.chooseNumbering(List.of("v", "topic", "partition", "offset"), false);
+    write.chooseNumbering(List.of("k", "v", "version"), false);
     write.open();
-    server.sql(
-        "INSERT INTO %s (ts, v, \"offset\", _staged_row) SELECT '2026-01-12', 1, %s::LONG, x FROM long_sequence(3)"
-            .formatted(write.stagingName(), offset));
-    commit(3, 0);
-    assertSum(99 - merged);
-    assertEquals(
-        merged == 0 ? List.of() : List.of(merged + " new rows were not stored"),
-        warnings.stream().map(one -> one.message().split(" in table", 2)[0]).toList());
+    write.reject(new EqualKeys(version, keepsIdentical));
+    String[] sent = rows.split(" ", -1);
+    for (int i = 0; i < sent.length; i++) {
+      server.sql(
+          "INSERT INTO %s (ts, k, version, v, _staged_row) VALUES ('2026-01-12', 'b', %s, %s)"
+              .formatted(write.stagingName(), sent[i].replace(':', ','), i));
+    }
+    if (stored == null) {
+      assertRefused("allow=ROWS_MERGED", () -> commit(sent.length, 0));
+    } else {
+      commit(sent.length, 0);
+    }
+    assertSum(stored == null ? 120 : 96 + stored);
   }
 
   @Test

@@ -13,6 +13,7 @@ import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.staged.rows.EqualKeys;
 
 /** Holds the phases of a write as Spark's driver does, so that a test can pause between them. */
 final class DrivenWrite {
@@ -88,6 +89,10 @@ final class DrivenWrite {
 
   void open() throws InterruptedException {
     open = planned.open();
+  }
+
+  void reject(EqualKeys rule) {
+    open.reject(rule);
   }
 
   void commit(Committed sent) throws InterruptedException {

@@ -141,7 +141,7 @@ class StatementOutcomeTest extends WithTestServer {
   }
 
   @Test
-  void insertWarnsIfItsRowsShareTheirIds() {
+  void insertIsRejectedIfItsRowsWouldShareTheirIds() {
     String insert = "INSERT INTO $t_ids (ts, n%s) SELECT 0::TIMESTAMP, n%s FROM $t";
     run(
         "CREATE TABLE $t_ids (ts TIMESTAMP, n LONG, sf_row_id UUID) TIMESTAMP(ts) PARTITION BY DAY"
@@ -150,11 +150,12 @@ class StatementOutcomeTest extends WithTestServer {
     run("INSERT INTO $t (ts, n) SELECT ts, n FROM $t");
     assertEquals(List.of(), warnings);
     assertEquals(List.of(List.of(3L)), run("SELECT count() FROM $t_ids").rows());
-    run(insert.formatted("", ""));
-    run("INSERT INTO $t_ids SELECT ts, n + 1, sf_row_id FROM $t_ids");
-    assertEquals(
-        List.of(WarningCode.NULL_ROW_ID, WarningCode.ROW_ID_COPIED), Warnings.codes(warnings));
-    Warnings.assertAny(warnings, WarningCode.NULL_ROW_ID, "rnd_uuid4()");
+    for (String wrong :
+        List.of(insert.formatted("", ""), "INSERT INTO $t_ids SELECT * FROM $t_ids")) {
+      assertTrue(fails(ErrorCode.QUERY_FAILED, wrong).contains("rnd_uuid4()"));
+    }
+    run("INSERT INTO $t_ids SELECT ts, 7, sf_row_id FROM $t_ids"); // the upsert is asked for
+    assertEquals(List.of(List.of(3L, 21L)), run("SELECT count(), sum(n) FROM $t_ids").rows());
   }
 
   @Test

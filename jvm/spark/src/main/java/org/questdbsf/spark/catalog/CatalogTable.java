@@ -7,7 +7,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Identifier;
+import org.apache.spark.sql.connector.catalog.MetadataColumn;
 import org.apache.spark.sql.connector.catalog.SupportsDeleteV2;
+import org.apache.spark.sql.connector.catalog.SupportsMetadataColumns;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -53,6 +55,7 @@ import org.questdbsf.staged.request.Replaced;
 /** A table of the catalog, as it was when a statement looked it up. */
 public final class CatalogTable
     implements SupportsRead,
+        SupportsMetadataColumns,
         MergeTarget,
         SupportsDeleteV2,
         ReportsSinkMetrics,
@@ -123,6 +126,11 @@ public final class CatalogTable
   @SuppressWarnings("deprecation")
   public StructType schema() {
     return hidesDefinition() ? new StructType() : read.schema();
+  }
+
+  @Override
+  public MetadataColumn[] metadataColumns() {
+    return read.metadataColumns();
   }
 
   @Override
@@ -241,7 +249,7 @@ public final class CatalogTable
   @Override
   public Write planned(SinkWrite write, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
     if (options.has(SfOption.VERSION_COLUMN, info.options())) {
-      StructType rows = insertion().matched(info.schema(), plan.byName(), replaces);
+      StructType rows = insertion().matched(info.schema(), plan.byName());
       return VersionOrder.of(write, sink(rows, info.options(), false), info, rows, plan);
     }
     if (isExactlyOnce(info)) {
@@ -249,7 +257,7 @@ public final class CatalogTable
       StructType rows =
           streaming
               ? insertion().byName(info.schema())
-              : insertion().matched(info.schema(), plan.byName(), true);
+              : insertion().matched(info.schema(), plan.byName());
       return ShuffledWrite.inRowIdOrder(
           write, sink(rows, info.options(), streaming), info, rows, plan);
     }
@@ -307,9 +315,7 @@ public final class CatalogTable
       LogicalWriteInfo info, WritePlan plan, Replaced replaced, boolean streaming) {
     changeable(table);
     if (!streaming) {
-      StructType rows =
-          insertion()
-              .matched(info.schema(), plan.byName(), replaced != null || isExactlyOnce(info));
+      StructType rows = insertion().matched(info.schema(), plan.byName());
       return new SfWrite(
               sink(rows, info.options(), false),
               info.queryId(),
@@ -337,7 +343,7 @@ public final class CatalogTable
   }
 
   private Insertion insertion() {
-    return new Insertion(options, table, read.schema());
+    return new Insertion(options, table, read.storedSchema());
   }
 
   /** The sink for rows whose columns have their final names. */

@@ -1,7 +1,6 @@
 package org.questdbsf.spark.catalog;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +12,6 @@ import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableCompatibility;
-import org.questdbsf.admission.TableSpec;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
@@ -39,7 +37,7 @@ import org.questdbsf.spark.rowid.NullIds;
  * columns, which Spark would do with the casts, is then done here.
  *
  * @param table the table on the server
- * @param columns the table as Spark sees it
+ * @param columns the table as Spark sees it, with its metadata column
  */
 public record Insertion(CatalogOptions catalog, TableDescription table, StructType columns) {
   /** Keys in the metadata of a column that was read: its type there, and its unit as a Long. */
@@ -50,23 +48,21 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   /** A decimal of up to this many digits reads the same from the nearest double. */
   private static final int DOUBLE_DIGITS = 15;
 
-  /** Names the columns of a statement, by name or by position. */
+  /**
+   * Names the columns of a statement, by name or by position. The key {@code sf_row_id} may be at
+   * its place in QuestDB's table, absent, or last under its own name.
+   */
   public StructType matched(StructType rows, Answer byName) {
-    return isInOrder(rows) || isByName(byName) ? byName(rows) : byPosition(rows);
-  }
-
-  /** A statement may omit a last column {@code sf_row_id} if the sink fills that column. */
-  StructType matched(StructType rows, Answer byName, boolean fillsIds) {
-    int last = columns.length() - 1;
-    if (fillsIds
-        && rows.length() == last
-        && folded(columns).indexOf(TableSpec.ROW_ID) == last
-        && !NullIds.isAmong(folded(rows))
-        && NullIds.isAmong(table.dedupKeys())) {
-      StructType others = new StructType(Arrays.copyOf(columns.fields(), last));
-      return new Insertion(catalog, table, others).matched(rows, byName);
+    List<StructField> wanted = new ArrayList<>(List.of(columns.fields()));
+    int ids = NullIds.isAmong(table.dedupKeys()) ? NullIds.position(columns) : -1;
+    int given = NullIds.position(rows);
+    if (ids >= 0 && given < 0 && rows.length() < columns.length()) {
+      wanted.remove(ids);
+    } else if (ids >= 0 && given == rows.length() - 1) {
+      wanted.add(wanted.remove(ids));
     }
-    return matched(rows, byName);
+    var into = new Insertion(catalog, table, new StructType(wanted.toArray(StructField[]::new)));
+    return into.isInOrder(rows) || into.isByName(byName) ? byName(rows) : into.byPosition(rows);
   }
 
   private boolean isInOrder(StructType rows) {

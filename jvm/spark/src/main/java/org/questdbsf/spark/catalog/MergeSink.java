@@ -106,7 +106,7 @@ record MergeSink(
   @Override
   @SuppressWarnings("deprecation")
   public StructType schema() {
-    return read.schema();
+    return read.schemaWithIds();
   }
 
   @Override

@@ -47,6 +47,8 @@ import org.questdbsf.staged.ending.Rollback;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.slf4j.Logger;
+import org.questdbsf.spark.plan.FlatSchema;
+import org.apache.spark.sql.types.StructField;
 
 /**
  * The target of CREATE TABLE AS SELECT or of REPLACE. A new table is defined when its write begins,
@@ -128,6 +130,11 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   }
 
   @Override
+  public boolean replacesTable() {
+    return replaced != null;
+  }
+
+  @Override
   public RuntimeException unsupported(String message) {
     return SinkException.of(OptionRules.unsupported(message));
   }
@@ -175,6 +182,9 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   private SfWrite open(LogicalWriteInfo info, WritePlan plan, SfOptions ofWrite) {
     SparkRules.checkReplacement(ofWrite); // here, so that the error names no staging table
     ExactWrites.checkVersion(ofWrite, /* appends= */ false);
+    if (keepsIds() && NullIds.position(new FlatSchema(ofWrite, info.schema()).schema()) < 0) {
+      new OwnReads(plan, name, options::connection).rejectLossOfIds(SfOptions.target(name));
+    }
     boolean hasCondition = ofWrite.isSet(SfOption.REPLACE_WHERE);
     if (replaced == null && !orCreates) {
       OptionRules.checkAppend(ofWrite);
@@ -318,16 +328,26 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
       given.putAll(
           TableProperties.inherited(
               replaced,
-              new CatalogTable(cached, spelling, options, replaced).schema(),
+              new CatalogTable(cached, spelling, options, replaced).readTable().storedSchema(),
               options.forNew(name, given),
               columns));
     }
-    boolean keepsIds = replaced != null && NullIds.isAmong(replaced.dedupKeys());
-    StructType all = keepsIds ? NullIds.withColumn(columns) : columns;
+    StructType all = keepsIds() ? NullIds.withColumn(columns) : columns;
+    if (rows == null
+        && NullIds.position(columns) < 0
+        && NullIds.isAmong(options.forNew(name, given).list(SfOption.DEDUP_KEYS))) {
+      // SHOW CREATE TABLE names the key, but leaves out its column.
+      StructField ids = NullIds.withColumn(new StructType()).fields()[0];
+      all = columns.add(ids.name(), ids.dataType(), /* nullable= */ true, ids.metadata());
+    }
     definition = new TableDefinition(options, name, all, given, rows, replaced, tried);
     if (replaced != null && !definition.agreesWith(replaced)) {
       throw notReplaced();
     }
+  }
+
+  private boolean keepsIds() {
+    return replaced != null && NullIds.isAmong(replaced.dedupKeys());
   }
 
   private boolean changesOnlyRows() {

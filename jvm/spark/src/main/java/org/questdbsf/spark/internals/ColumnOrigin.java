@@ -22,14 +22,10 @@ import org.apache.spark.sql.types.StringType;
  * a hash, is no copy.
  *
  * @param reads the reads from QuestDB whose column of the same name it may copy
- * @param isUntraced whether it may also copy values whose past the plan does not show, such as
- *     those of a file, an RDD or a pandas DataFrame
  */
-public record ColumnOrigin(List<QuestDbRead> reads, boolean isUntraced) {
-  /** For a plan that cannot be seen. */
-  public static final ColumnOrigin UNTRACED = new ColumnOrigin(List.of(), true);
-
-  private static final ColumnOrigin COMPUTED = new ColumnOrigin(List.of(), false);
+public record ColumnOrigin(List<QuestDbRead> reads) {
+  /** For values that are computed, or whose past the plan does not show. */
+  public static final ColumnOrigin UNTRACED = new ColumnOrigin(List.of());
 
   /** The functions that make another text of an ID. Any other may pass it on. */
   private static final Pattern RENEWING =
@@ -49,8 +45,7 @@ public record ColumnOrigin(List<QuestDbRead> reads, boolean isUntraced) {
 
   ColumnOrigin and(ColumnOrigin other) {
     return new ColumnOrigin(
-        Stream.concat(reads.stream(), other.reads.stream()).distinct().toList(),
-        isUntraced || other.isUntraced);
+        Stream.concat(reads.stream(), other.reads.stream()).distinct().toList());
   }
 
   /** Takes the nodes of a plan, each after its inputs. */
@@ -91,8 +86,7 @@ public record ColumnOrigin(List<QuestDbRead> reads, boolean isUntraced) {
               .map(QuestDbRead.class::cast)
               .toList();
       for (Attribute column : Trees.output(node)) {
-        ColumnOrigin ofRead = isNamed(column) ? new ColumnOrigin(reads, false) : COMPUTED;
-        byId.put(column.exprId().id(), reads.isEmpty() ? UNTRACED : ofRead);
+        byId.put(column.exprId().id(), isNamed(column) ? new ColumnOrigin(reads) : UNTRACED);
       }
     }
 
@@ -127,7 +121,7 @@ public record ColumnOrigin(List<QuestDbRead> reads, boolean isUntraced) {
     }
 
     ColumnOrigin of(Stream<? extends Expression> values) {
-      return values.map(this::of).reduce(COMPUTED, ColumnOrigin::and);
+      return values.map(this::of).reduce(UNTRACED, ColumnOrigin::and);
     }
 
     private ColumnOrigin of(Expression value) {
@@ -137,7 +131,7 @@ public record ColumnOrigin(List<QuestDbRead> reads, boolean isUntraced) {
         return ofOutputs(List.of(subquery.plan()));
       }
       List<Expression> parts = Trees.children(value);
-      return parts.isEmpty() || renews(value) ? COMPUTED : of(parts.stream());
+      return parts.isEmpty() || renews(value) ? UNTRACED : of(parts.stream());
     }
 
     private boolean renews(Expression value) {

@@ -144,8 +144,11 @@ public final class RowChange {
   /** Does what Spark does after its own writes. A search by name misses a padded table in 3.5. */
   public void refreshCache() {
     if (!session.sparkContext().isStopped()) {
-      Hook.CACHE.attempt(
-          () -> Scala.call(session.sharedState().cacheManager(), "recacheByPlan", session, target));
+      Object cache = session.sharedState().cacheManager();
+      Stream.of(HiddenIds.hidden(target), target)
+          .distinct()
+          .forEach(
+              read -> Hook.CACHE.attempt(() -> Scala.call(cache, "recacheByPlan", session, read)));
     }
   }
 

@@ -23,6 +23,7 @@ import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.qwp.Names;
+import org.apache.spark.sql.catalyst.expressions.Attribute;
 
 /**
  * Turns a MERGE or an UPDATE of the connector's table into a command, which does nothing until
@@ -70,12 +71,16 @@ final class RowChangeRule {
     UnaryOperator<LogicalPlan> inScope =
         part -> plan == statement ? part : Trees.replacing(plan, statement, part);
     if (!(target instanceof Filter)) {
-      LogicalPlan ready = readyForStars(statement, relation, rejections);
+      LogicalPlan withIds = HiddenIds.shown(target); // a changed row must keep its ID
+      LogicalPlan ready = readyForStars(statement, withIds, rejections);
       return ready == null
           ? plan
-          : inScope.apply(Trees.replacing(ready, target, new Filter(Plans.truth(true), target)));
+          : inScope.apply(Trees.replacing(ready, target, new Filter(Plans.truth(true), withIds)));
     }
-    if (!plan.resolved()) {
+    // Spark adds a metadata column to the source only in the round after it has resolved the name.
+    if (!plan.resolved()
+        || Plans.list(statement, "missingInput", Attribute.class).stream()
+            .anyMatch(HiddenIds::isId)) {
       return plan;
     }
     Runnable run =

@@ -27,6 +27,8 @@ final class SessionRules {
           session -> new Guarded(Hook.PLAN, plan -> RowChangeRule.apply(session, plan)));
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
+      extensions.injectPostHocResolutionRule(
+          session -> new Guarded(Hook.PLAN, plan -> KeptIdsRule.apply(session, plan)));
       extensions.injectPlanNormalizationRule(
           session -> new Guarded(Hook.PLAN, plan -> PlanRule.apply(session, plan)));
       extensions.injectPreCBORule(

@@ -29,6 +29,11 @@ public interface WriteTarget extends SupportsWrite {
   /** Whether the rows of a write may come from this table. */
   boolean isReadBy(WritePlan plan);
 
+  /** Whether this is the target of a REPLACE, which Spark may plan as an append. */
+  default boolean replacesTable() {
+    return false;
+  }
+
   /** Its dedup keys, as far as they are known. */
   default List<String> keys() {
     return List.of();

@@ -12,14 +12,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.message.Sighting;
 import org.questdbsf.message.UnreadKeys;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.PerContext;
@@ -45,12 +43,8 @@ public final class FieldWatch {
   private static final PerContext<Map<List<String>, FieldWatch>> WATCHES =
       PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(MAX_WATCHES)));
 
-  /**
-   * What the stored rows of one task have shown.
-   *
-   * @param repeats how many rows had the time and keys of an earlier row of their message
-   */
-  public record Seen(long rows, List<Sighting> columns, long repeats, List<UnreadKeys> unread)
+  /** What the stored rows of one task have shown. */
+  public record Seen(long rows, List<Sighting> columns, List<UnreadKeys> unread)
       implements Serializable {}
 
   /** What is known of one column. */
@@ -62,7 +56,6 @@ public final class FieldWatch {
 
   private final Map<String, Column> columns = new HashMap<>();
   private final Set<String> said = new HashSet<>();
-  private Set<String> keys; // folded; null until they are needed
 
   private FieldWatch() {}
 
@@ -85,12 +78,8 @@ public final class FieldWatch {
         .computeIfAbsent(keyOf(options), any -> new FieldWatch());
   }
 
-  /**
-   * Takes the tasks of a batch, and returns the new warnings.
-   *
-   * @param dedupKeys gives the table's keys without its designated timestamp
-   */
-  public synchronized List<Warning> add(List<Seen> tasks, Supplier<List<String>> dedupKeys) {
+  /** Takes the tasks of a batch, and returns the new warnings. */
+  public synchronized List<Warning> add(List<Seen> tasks) {
     long rows = tasks.stream().mapToLong(Seen::rows).sum();
     if (rows == 0) {
       return List.of();
@@ -114,16 +103,7 @@ public final class FieldWatch {
           column.absentBatches = always ? column.absentBatches + 1 : 0;
           boolean lasts =
               column.absentRows >= ABSENT_ROWS || column.absentBatches >= ABSENT_BATCHES;
-          if (miss != null && isKey(name, dedupKeys)) {
-            warnings.put(
-                "absent " + name,
-                new Warning(
-                    WarningCode.NULL_DEDUP_KEY,
-                    ("Messages lack the field '%s' of the deduplication key '%s', so their rows"
-                         + " have a null key and may replace each other%s. To refuse such messages,"
-                         + " declare it NOT NULL.")
-                        .formatted(miss.absent(), name, Sighting.instead(miss.otherKeys()))));
-          } else if ((lasts || (always && !anyPresent)) && said.add("absent " + name)) {
+          if ((lasts || (always && !anyPresent)) && said.add("absent " + name)) {
             absent
                 .computeIfAbsent(Sighting.instead(miss.otherKeys()), any -> new ArrayList<>())
                 .add(name);
@@ -131,7 +111,6 @@ public final class FieldWatch {
           guessWarning(name, column, sightings)
               .ifPresent(found -> warnings.put("unit " + name, found));
         });
-    splitWarning(tasks).ifPresent(found -> warnings.put("split", found));
     warnings.keySet().removeIf(kind -> !said.add(kind));
     absent.forEach(
         (instead, names) ->
@@ -142,13 +121,6 @@ public final class FieldWatch {
                     "No recent message has a field for the columns %s, which are therefore null%s."
                         .formatted(names, instead))));
     return List.copyOf(warnings.values());
-  }
-
-  private boolean isKey(String column, Supplier<List<String>> dedupKeys) {
-    if (keys == null) {
-      keys = dedupKeys.get().stream().map(Names::fold).collect(Collectors.toSet());
-    }
-    return keys.contains(Names.fold(column));
   }
 
   private static Optional<Warning> guessWarning(
@@ -177,19 +149,5 @@ public final class FieldWatch {
                             + " the unit in timestamp_units, or the form in json_formats, such as"
                             + " ticks or 'yyyyMMddHHmm'.")
                         .formatted(name, example)));
-  }
-
-  private static Optional<Warning> splitWarning(List<Seen> tasks) {
-    long repeats = tasks.stream().mapToLong(Seen::repeats).sum();
-    if (repeats == 0) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Warning(
-            WarningCode.ROWS_MERGED,
-            ("Rows of one message have the same time and deduplication keys, so they replace each"
-                 + " other: the table lacks %s of this batch's %s rows. Add a column with the path"
-                 + " # in json_fields, or with the feed's own id, and make it a key.")
-                .formatted(repeats, tasks.stream().mapToLong(Seen::rows).sum())));
   }
 }

@@ -2,13 +2,10 @@ package org.questdbsf.spark.json;
 
 import java.time.ZoneId;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructField;
@@ -34,6 +31,8 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.MessageColumn;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
+import java.util.HashSet;
+import java.util.TreeSet;
 
 /** Turns the rows of one task into rows of their {@link FlatSchema}. Not thread-safe. */
 public final class MessageRows {
@@ -53,10 +52,10 @@ public final class MessageRows {
   private List<Object[]> rows = List.of();
   private InternalRow rest;
   private long count;
-  private LaneSettings settings; // null unless keys are watched
-  private List<String> tableKeys; // those for which the next field was made
+  private LaneSettings settings; // null unless a task writes the rows
+  private List<String> seenKeys; // those for which the next field was made
   private RepeatedKeys repeated; // null if no rows of a message can replace each other
-  private long repeats;
+  private boolean compared; // whether that has seen the last message
   private int idColumn = -1; // unless the rows of a message derive their ids from the first
   private UUID firstId;
 
@@ -68,6 +67,16 @@ public final class MessageRows {
    * @param zone of times without an offset
    */
   public MessageRows(FlatSchema flat, SfOptions options, ZoneId zone) {
+    this(flat, options, zone, Set.of());
+  }
+
+  /** Prepares the readers of a task, which also apply the rules for deduplication keys. */
+  public MessageRows(FlatSchema flat, LaneSettings ofTask) {
+    this(flat, ofTask.options(), ofTask.recorded().session(), requiredKeys(ofTask));
+    settings = ofTask;
+  }
+
+  private MessageRows(FlatSchema flat, SfOptions options, ZoneId zone, Set<String> keys) {
     MessageColumn message = flat.message().orElseThrow();
     this.frame = message.frame().fields();
     this.columns = flat.schema().fields();
@@ -76,7 +85,7 @@ public final class MessageRows {
     this.binary = SparkType.of(message.column().dataType()) == SparkType.BINARY;
     this.table = options.text(SfOption.TABLE).orElse(null);
     this.flatten = flat.rows();
-    this.layout = flat.layout(zone);
+    this.layout = flat.layout(zone).withKeys(keys);
     this.slots = IntStream.range(0, columns.length).filter(flat::isInMessage).toArray();
     this.others = IntStream.range(0, columns.length).filter(i -> !flat.isInMessage(i)).toArray();
     String timestamp = options.text(SfOption.TIMESTAMP).map(Names::fold).orElse(null);
@@ -94,10 +103,12 @@ public final class MessageRows {
             EngineContext.shared().clock().now());
   }
 
-  /** Prepares for {@link #compareKeys}. */
-  public MessageRows watchingKeys(LaneSettings ofTask) {
-    settings = ofTask;
-    return this;
+  /** The designated timestamp has an error of its own. */
+  private static Set<String> requiredKeys(LaneSettings settings) {
+    SfOptions options = settings.options();
+    Set<String> keys = new HashSet<>(settings.knownKeys());
+    options.text(SfOption.TIMESTAMP).map(Names::fold).ifPresent(keys::remove);
+    return options.allowed().lifts(ErrorCode.NULL_DEDUP_KEY) ? Set.of() : keys;
   }
 
   /** Takes a column of the flat schema as the id of each message's first row. */
@@ -106,40 +117,33 @@ public final class MessageRows {
   }
 
   /**
-   * Counts the rows of the last message that replace each other.
+   * Rejects the last message if its rows would replace each other. That fails the task, because a
+   * replay from the dead-letter queue could not store them all either.
    *
-   * @param refused their positions, or null
    * @param seen the keys of the last row's table, which the driver may not know; or empty
+   * @throws SfException ROWS_MERGED
    */
-  public void compareKeys(List<Integer> refused, List<String> seen) {
-    if (idColumn >= 0) {
-      return; // each row has a key of its own
+  public void requireDistinctKeys(List<String> seen) {
+    List<String> ofTable = settings.plan().tableOrdinal() < 0 ? seen : List.of();
+    if (!ofTable.equals(seenKeys)) {
+      seenKeys = ofTable;
+      repeated = idColumn < 0 && settings.tasksCompareKeys() ? repeatedKeys() : null;
+      compared = false;
     }
-    List<String> keys = seen.isEmpty() || !hasOneTable() ? settings.keys() : seen;
-    if (!keys.equals(tableKeys)) {
-      tableKeys = keys;
-      repeated = repeatedKeys();
+    if (repeated != null && !compared) {
+      repeated.check(rows);
+      compared = true;
     }
-    if (repeated != null) {
-      repeats += repeated.count(rows, refused == null ? Set.of() : Set.copyOf(refused));
-    }
-  }
-
-  private boolean hasOneTable() {
-    int name = settings.plan().tableOrdinal();
-    return name < 0
-        || rows.stream().allMatch(row -> Objects.deepEquals(row[name], rows.get(0)[name]));
   }
 
   /** Null unless the table has keys, and none of them is the position. */
   private RepeatedKeys repeatedKeys() {
-    SfOptions options = settings.options();
-    Set<String> keys =
-        Stream.of(tableKeys, options.list(SfOption.DEDUP_KEYS), options.list(SfOption.UPDATE_KEYS))
-            .flatMap(List::stream)
-            .map(Names::fold)
-            .collect(Collectors.toSet());
-    int[] compared =
+    Set<String> keys = new TreeSet<>(settings.knownKeys());
+    seenKeys.stream().map(Names::fold).forEach(keys::add);
+    if (settings.staged() != null && keys.contains(Names.ROW_ID)) {
+      return null; // each row may get an ID of its own
+    }
+    int[] ofKeys =
         IntStream.range(0, slots.length)
             .filter(
                 i ->
@@ -153,9 +157,10 @@ public final class MessageRows {
             && rules.cutsTimes()
             && settings.plan().designated().target().type() == QwpType.TIMESTAMP;
     if (!keys.isEmpty()
-        && IntStream.of(compared).allMatch(i -> layout.columns().get(i).path() != null)) {
-      int[] places = IntStream.of(compared).map(i -> slots[i]).toArray();
-      return new RepeatedKeys(places, cuts ? slots[time] : -1);
+        && IntStream.of(ofKeys).allMatch(i -> layout.columns().get(i).path() != null)) {
+      int[] places = IntStream.of(ofKeys).map(i -> slots[i]).toArray();
+      return new RepeatedKeys(
+          settings.options().target(), keys, places, time < 0 ? -1 : slots[time], cuts);
     }
     return null;
   }
@@ -199,6 +204,7 @@ public final class MessageRows {
       firstId = UUID.fromString(rest.getUTF8String(idColumn).toString());
     }
     count += rows.size();
+    compared = false;
     return rows.size();
   }
 
@@ -212,7 +218,16 @@ public final class MessageRows {
     Object[] values = rows.get(position);
     for (int i = 0; parser.mayHaveFaults() && i < slots.length; i++) {
       if (values[slots[i]] instanceof FieldFault fault) {
-        throw fault(columns[slots[i]].name(), "field '" + fault.field() + "'", fault.fault());
+        String advice =
+            fault.code() == ErrorCode.NULL_DEDUP_KEY
+                ? ". To store such rows, of which those with equal timestamps replace each other,"
+                    + " set allow=NULL_DEDUP_KEY"
+                : "";
+        throw fault(
+            fault.code(),
+            columns[slots[i]].name(),
+            "field '" + fault.field() + "'",
+            fault.fault() + advice);
       }
     }
     if (time >= 0 && values[slots[time]] == null) {
@@ -235,9 +250,12 @@ public final class MessageRows {
   }
 
   private RowFault fault(String column, String place, String fault) {
+    return fault(ErrorCode.VALUE_INVALID, column, place, fault);
+  }
+
+  private RowFault fault(ErrorCode code, String column, String place, String fault) {
     String prefix = table == null ? "" : "table '" + table + "', ";
-    return new RowFault(
-        ErrorCode.VALUE_INVALID, table, column, prefix + place + ": " + fault, null);
+    return new RowFault(code, table, column, prefix + place + ": " + fault, null);
   }
 
   String keysDigest(List<Integer> refused) {
@@ -271,7 +289,7 @@ public final class MessageRows {
 
   /** What the stored rows so far have shown. */
   public FieldWatch.Seen seen() {
-    return new FieldWatch.Seen(count, parser.sightings(), repeats, parser.unreadKeys());
+    return new FieldWatch.Seen(count, parser.sightings(), parser.unreadKeys());
   }
 
   /** Prepares the dead letters of these rows. */

@@ -5,7 +5,7 @@
  * <p>In reading order: {@link org.questdbsf.spark.json.MessageRows} gives a task the rows of each
  * message, with values from {@code SparkValues}; {@link org.questdbsf.spark.json.MessageLetters}
  * says what a dead letter keeps; {@link org.questdbsf.spark.json.FieldWatch} warns on the driver of
- * fields that do not match, and of the rows that {@code RepeatedKeys} has counted; {@link
+ * fields that do not match; {@code RepeatedKeys} rejects rows that would replace each other; {@link
  * org.questdbsf.spark.json.NewKeys} warns of keys that a feed begins to send.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list).

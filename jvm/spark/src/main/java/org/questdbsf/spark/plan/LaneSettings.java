@@ -27,6 +27,10 @@ import org.questdbsf.staged.PlannedWrite;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.rows.Numbering;
+import java.util.stream.Collectors;
+import org.questdbsf.staged.request.IfNameTaken;
+import org.questdbsf.qwp.Names;
+import java.util.Set;
 
 /**
  * The settings that a task needs to borrow a lane. Sent to the executors.
@@ -73,8 +77,12 @@ public record LaneSettings(
    * What the tasks of a staged write add to their rows, and how much they may send.
    *
    * @param ttl the time to live that the staging table lacks until its rows are counted, or null
+   * @param appends false for an overwrite, a creation and a MERGE, which replace no row unawares
+   * @param comparesKeys whether the commit rejects different rows with equal keys
    */
-  public record Staged(Numbering numbering, long maxBytes, String ttl) implements Serializable {
+  public record Staged(
+      Numbering numbering, long maxBytes, String ttl, boolean appends, boolean comparesKeys)
+      implements Serializable {
     /** Throws LIMIT_EXCEEDED if a task, or all of them, have sent too much. */
     public void checkSize(long bytes) {
       if (bytes > maxBytes) {
@@ -181,6 +189,20 @@ public record LaneSettings(
             .anyMatch(options::isSet);
   }
 
+  /** The folded deduplication keys that the driver has seen, and those that the options name. */
+  public Set<String> knownKeys() {
+    return Stream.of(keys, options.list(SfOption.DEDUP_KEYS), options.list(SfOption.UPDATE_KEYS))
+        .flatMap(List::stream)
+        .map(Names::fold)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether tasks must find the rows that replace each other, since no commit compares them. */
+  public boolean tasksCompareKeys() {
+    return (staged == null || !staged.comparesKeys())
+        && !options.allowed().lifts(ErrorCode.ROWS_MERGED);
+  }
+
   /** Whether its rows can wait in a slot and then replace those of a later batch. */
   public boolean needsOrder() {
     return options.commitOn().onDisk() && !options.on(SfOption.EXACTLY_ONCE);
@@ -195,6 +217,15 @@ public record LaneSettings(
         request.replaced() instanceof Replaced.None
             ? options.number(SfOption.ATOMIC_MAX_BYTES).orElseThrow()
             : Long.MAX_VALUE;
+    // The first saveAsTable of an append creates its table, and must act as the later ones do.
+    boolean isPlainAppend =
+        request.ifTableExists() == IfNameTaken.APPEND && !options.on(SfOption.ATOMIC);
+    boolean merges = write.rewritesStoredRows(); // which has rules of its own
+    boolean appends =
+        request.ifTableExists() == IfNameTaken.APPEND
+            || (request.replaced() instanceof Replaced.None && !merges);
+    boolean comparesKeys =
+        !merges && !isPlainAppend && !options.allowed().lifts(ErrorCode.ROWS_MERGED);
     return new LaneSettings(
         options.with(SfOption.TABLE, request.table()),
         config,
@@ -206,7 +237,7 @@ public record LaneSettings(
         OnMissingTable.FAIL,
         empty || (times != null && write.rewritesStoredRows()) ? Times.ALL : times,
         keys,
-        new Staged(numbering, maxBytes, write.ttl().orElse(null)),
+        new Staged(numbering, maxBytes, write.ttl().orElse(null), appends, comparesKeys),
         recorded,
         letters,
         enclosing);

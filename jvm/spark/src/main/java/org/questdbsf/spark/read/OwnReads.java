@@ -19,9 +19,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.TableVersion;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.LruMap;
-import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
@@ -60,8 +57,6 @@ public final class OwnReads {
   /** In {@link #PROPERTY}, for a plan whose reads are unknown. */
   private static final String ANY_SOURCE = "any;";
 
-  private static final int MAX_ID_READS = 64;
-
   /** A read; {@code seen} is null unless it is planned already, as that of an RDD or a cache is. */
   private record Read(ReadSource source, ConnectSettings servers, TableVersion seen) {
     static Read of(QuestDbRead reading) {
@@ -78,10 +73,6 @@ public final class OwnReads {
       return new Read(table.source(), table.servers(), null);
     }
   }
-
-  /** The latest reads of this driver that have returned row IDs. */
-  private static final PerContext<Map<String, Read>> OF_IDS =
-      PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(MAX_ID_READS)));
 
   private final Optional<List<Read>> own; // empty if the plan's reads are unknown
 
@@ -113,27 +104,30 @@ public final class OwnReads {
     return reads.stream().map(Read::of).anyMatch(read -> isOwn(read, table, target.get()));
   }
 
-  /** Notes that a read returns row IDs, which may come back by a way that no plan shows. */
-  static void noteIdsOf(ReadTable table) {
-    noteIds(table.source(), table.servers());
-  }
-
-  /** As {@link #noteIdsOf}, for a statement that has returned its rows to the driver. */
-  public static void noteIdsOfStatement(String sql, ConnectSettings servers) {
-    noteIds(ReadSource.ofStatement(sql), servers);
-  }
-
-  private static void noteIds(ReadSource source, ConnectSettings servers) {
-    OF_IDS
-        .in(EngineContext.shared())
-        .put(servers.endpoints() + source.from(), new Read(source, servers, null));
-  }
-
-  /** Whether this driver has read row IDs from a table. Asks only about reads that name it. */
-  public static boolean hasReadIds(String table, Supplier<ConnectSettings> target) {
-    return Stream.of(OF_IDS.in(EngineContext.shared()).values().toArray(new Read[0]))
-        .filter(read -> Names.fold(read.source().from()).contains(Names.fold(table)))
+  /** As {@link #isAmong}, for the queries and views whose text does not name the row IDs. */
+  public static boolean returnsIdsUnasked(
+      List<QuestDbRead> reads, String table, Supplier<ConnectSettings> target) {
+    return reads.stream()
+        .map(Read::of)
+        .filter(read -> !isDirect(read.source(), table))
+        .filter(read -> !Names.fold(read.source().from()).contains(Names.ROW_ID))
         .anyMatch(read -> isOwn(read, table, target.get()));
+  }
+
+  /**
+   * Rejects an overwrite whose rows lack the table's IDs, if they may be stored rows. With new IDs,
+   * a repair or a repeated micro-batch would store those rows again.
+   */
+  public void rejectLossOfIds(String target) {
+    if (own.filter(reads -> !reads.isEmpty()).isPresent()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("This overwrite reads %s, but its rows lack the metadata column sf_row_id, so the"
+                  + " stored rows would lose their IDs. To keep the IDs, add selectExpr(\"*\","
+                  + " \"sf_row_id\") right after the read, or SELECT *, sf_row_id in SQL. If the"
+                  + " rows are new ones, add a column NULL AS sf_row_id, and each gets a new ID.")
+              .formatted(target));
+    }
   }
 
   /** False only if there is known to be none. */

@@ -36,7 +36,6 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.read.BatchSize;
 import org.questdbsf.read.Conditions;
 import org.questdbsf.read.CursorSettings;
@@ -244,9 +243,6 @@ public final class ReadScan
 
   @Override
   public PartitionReaderFactory createReaderFactory() {
-    if (Stream.of(readSchema().fieldNames()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      OwnReads.noteIdsOf(table);
-    }
     Planned made = planned();
     CursorSettings settings =
         new CursorSettings(

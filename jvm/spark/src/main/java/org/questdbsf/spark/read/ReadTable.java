@@ -12,6 +12,8 @@ import java.util.function.Supplier;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.MetadataColumn;
+import org.apache.spark.sql.connector.catalog.SupportsMetadataColumns;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.read.ScanBuilder;
@@ -49,7 +51,7 @@ import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.report.ReadWait;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
-public final class ReadTable implements SupportsRead, OwnReads.Reader {
+public final class ReadTable implements SupportsRead, SupportsMetadataColumns, OwnReads.Reader {
   static final String STREAM_ID = "sql.streaming.queryId";
 
   /**
@@ -74,6 +76,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   private final TableDescription shape;
   private final Map<String, RecordedType> recorded;
   private final ReadSchema columns;
+  private final Optional<IdColumn> ids;
   private final long loadedAt = EngineContext.shared().clock().nanoTime();
 
   private ReadTable(
@@ -105,6 +108,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
     try (var scope = ignored.open()) {
       columns = new ReadSchema(source, shape, recorded, options, schema);
     }
+    ids = schema == null ? IdColumn.of(shape, columns.declared()) : Optional.empty();
   }
 
   /**
@@ -268,7 +272,22 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   @Override
   @SuppressWarnings("deprecation")
   public StructType schema() {
+    return ids.map(column -> column.hiddenIn(storedSchema())).orElseGet(this::storedSchema);
+  }
+
+  /** The {@link #schema} with the metadata column, at its place in QuestDB's table. */
+  public StructType storedSchema() {
     return columns.declared();
+  }
+
+  /** The {@link #schema}, followed by the metadata column. */
+  public StructType schemaWithIds() {
+    return ids.map(column -> schema().add(column.field())).orElseGet(this::schema);
+  }
+
+  @Override
+  public MetadataColumn[] metadataColumns() {
+    return ids.stream().toArray(MetadataColumn[]::new);
   }
 
   static StructType schemaOf(List<ReadColumn> columns) {

@@ -244,9 +244,8 @@ public final class RowCondition {
     }
   }
 
-  @SuppressWarnings("deprecation")
   private boolean isPadded(ReadColumn column) {
-    return table.schema().apply(column.label()).dataType() instanceof CharType;
+    return table.storedSchema().apply(column.label()).dataType() instanceof CharType;
   }
 
   private Stream<ReadColumn> columnsOf(Expression part) {

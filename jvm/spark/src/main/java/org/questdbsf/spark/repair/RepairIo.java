@@ -23,6 +23,7 @@ import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.ReadWarning;
+import org.questdbsf.spark.internals.HiddenIds;
 
 /** Reads and writes with options that are derived from a stream's, and collects warnings. */
 final class RepairIo {
@@ -54,13 +55,14 @@ final class RepairIo {
   Dataset<Row> read(SfOptions options) {
     Map<String, String> all = DerivedOptions.encode(ofStream, options);
     all.keySet().removeIf("path"::equalsIgnoreCase);
-    return session
-        .read()
-        .format(FORMAT)
-        .options(all)
-        .option("target", "primary")
-        .option("wait_for_wal", "on")
-        .load();
+    return HiddenIds.shown(
+        session
+            .read()
+            .format(FORMAT)
+            .options(all)
+            .option("target", "primary")
+            .option("wait_for_wal", "on")
+            .load());
   }
 
   void write(Dataset<Row> rows, SaveMode mode, SfOptions options) {

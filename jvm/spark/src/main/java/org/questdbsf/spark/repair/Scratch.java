@@ -37,6 +37,7 @@ final class Scratch implements AutoCloseable {
   private static final Set<SfOption> FOR_COPY =
       Set.of(
           SfOption.TABLE,
+          SfOption.ALLOW,
           SfOption.COMMIT_ON,
           SfOption.MAX_CONNECTIONS,
           SfOption.ATOMIC_MAX_BYTES,

@@ -3,7 +3,6 @@ package org.questdbsf.spark.rowid;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -13,20 +12,17 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.admission.TableSpec;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 
 /**
- * Fills or counts the nulls in one task's {@code sf_row_id}. QuestDB takes null keys as equal, so
+ * Fills or rejects the nulls in one task's {@code sf_row_id}. QuestDB takes null keys as equal, so
  * of such rows with one time it would keep one. Not thread-safe.
  *
  * <p>Only a staged write may fill them: each attempt of a task makes other ids, and staging keeps
@@ -110,35 +106,24 @@ public final class NullIds {
     return new StructType(typed);
   }
 
-  /**
-   * On the driver: warns of the null ids or {@link NullKafkaKeys} that a batch has written, once
-   * for a stream and its table.
-   */
-  public static void warn(WriteRun run, long rows) {
-    if (rows == 0) {
-      return;
-    }
-    LaneSettings settings = run.settings();
-    String target = settings.options().target();
-    String writer = Objects.requireNonNullElse(Streams.current(), run.queryId());
-    boolean ofKafka = NullKafkaKeys.areWatched(settings);
-    if ((ofKafka || mayBeKey(settings))
-        && EngineContext.shared().warnOnce().isFirst(NullIds.class, List.of(writer, target))) {
-      QueryRegistry.shared()
-          .warn(run, ofKafka ? NullKafkaKeys.warning(target, rows) : warning(target, rows));
-    }
+  /** Whether a null in a key that identifies rows fails a write. */
+  public static boolean areRejected(LaneSettings settings) {
+    return (settings.staged() == null || settings.staged().appends())
+        && !settings.options().allowed().lifts(ErrorCode.NULL_DEDUP_KEY);
   }
 
-  private static Warning warning(String target, long rows) {
-    return new Warning(
-        WarningCode.NULL_ROW_ID,
-        ("%s: %s rows have a null sf_row_id. Where that column is a key, such rows"
-                + " replace each other, and older rows without an id, if their times are"
-                + " equal. To store them all, write all rows of those times with an"
-                + " overwrite of that range, which gives ids. From now on, fill the column"
-                + " with uuid() and set atomic=on in a batch job; in a stream, drop the"
-                + " column and write directly with exactly_once=on.")
-            .formatted(target, rows));
+  /** The error of an appended row without an ID. */
+  public static SfException rejection(LaneSettings settings) {
+    return Allowed.rejection(
+        ErrorCode.NULL_DEDUP_KEY,
+        ("A row for %s has a null sf_row_id. That is a deduplication key, so the row would replace"
+                + " others with its timestamp and no ID. To give such rows IDs, %s.")
+            .formatted(
+                settings.options().target(),
+                settings.isInStream()
+                    ? "drop the column sf_row_id and set exactly_once=on"
+                    : "fill the column with coalesce(sf_row_id, uuid()) and set atomic=on"),
+        "To store the nulls");
   }
 
   /** False if the column is known to be no deduplication key of a write's table. */

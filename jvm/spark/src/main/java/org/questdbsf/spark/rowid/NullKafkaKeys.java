@@ -1,33 +1,29 @@
 package org.questdbsf.spark.rowid;
 
-import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 
-/** Counts the rows of an append that have a null in one of the {@link KafkaKeys}. */
+/** Finds the rows of an append that have a null in one of the {@link KafkaKeys}. */
 public final class NullKafkaKeys {
   private NullKafkaKeys() {}
 
-  /**
-   * Whether a write is a plain append to a table with those keys. A staged write counts the rows
-   * that it merges instead. The options stand in for a table that the driver has not seen.
-   */
-  public static boolean areWatched(LaneSettings settings) {
-    List<String> keys =
-        settings.keys().isEmpty() ? settings.options().list(SfOption.DEDUP_KEYS) : settings.keys();
-    return settings.staged() == null && KafkaKeys.areAmong(keys);
+  /** Whether a write's table has those keys. The options stand in for an unseen table. */
+  public static boolean areKeys(LaneSettings settings) {
+    return KafkaKeys.areAmong(
+        settings.keys().isEmpty() ? settings.options().list(SfOption.DEDUP_KEYS) : settings.keys());
   }
 
   /** Returns a function that passes each row on, and runs {@code onNull} if a key is null. */
-  public static UnaryOperator<InternalRow> counting(StructType schema, Runnable onNull) {
+  public static UnaryOperator<InternalRow> checking(StructType schema, Runnable onNull) {
     String[] names = schema.fieldNames();
     int[] columns =
         IntStream.range(0, names.length)
@@ -44,13 +40,13 @@ public final class NullKafkaKeys {
     };
   }
 
-  static Warning warning(String target, long rows) {
-    return new Warning(
-        WarningCode.NULL_KAFKA_KEY,
-        ("%s: %s rows have a null topic, partition or offset. Those are the deduplication keys, so"
-                + " rows with equal timestamps may replace each other, also across writes. To store"
-                + " them all, remove the stored ones with DELETE in Spark SQL, WHERE topic IS NULL"
-                + " OR partition IS NULL OR offset IS NULL. Then write all such rows again, and %s")
-            .formatted(target, rows, KafkaKeys.RECIPE));
+  /** The error of such a row. */
+  public static SfException rejection(LaneSettings settings) {
+    return Allowed.rejection(
+        ErrorCode.NULL_DEDUP_KEY,
+        ("A row for %s has a null topic, partition or offset. Those are the deduplication keys, so"
+                + " rows with equal timestamps would replace each other. %s.")
+            .formatted(settings.options().target(), KafkaKeys.IF_MISSING),
+        "To store the nulls");
   }
 }

@@ -2,19 +2,16 @@ package org.questdbsf.spark.sql;
 
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.IgnoredWarnings;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
-import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.statement.StatementResult;
@@ -56,10 +53,6 @@ public final class SfSql {
                     EngineContext.shared(),
                     settings.on(ReadOption.WAIT_FOR_WAL),
                     warnings));
-    Dataset<Row> rows = ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
-    if (Stream.of(rows.columns()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      OwnReads.noteIdsOfStatement(sql, settings.connection().connectSettings());
-    }
-    return rows;
+    return ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()));
   }
 }

@@ -48,7 +48,6 @@ record BatchStarter(
     List<Warning> warnings = new ArrayList<>(checked.warnings());
     if (appends) {
       warnings.addAll(check.foreachBatchWarnings(request.plan(), request.schema()));
-      CopiedIds.warning(request, checked.settings()).ifPresent(warnings::add);
     }
     if (!appends && replacesAllRows()) {
       warnings.removeIf(warning -> warning.code() == WarningCode.BOOLEAN_COLUMN_ADDED);

@@ -49,9 +49,7 @@ final class MessageInput implements RowInput {
   /** Creates a task's parser. The schema must have a message. */
   static MessageRows parser(WriteTask task, FlatSchema flat) {
     LaneSettings settings = task.settings();
-    MessageRows messages =
-        new MessageRows(flat, settings.options(), settings.recorded().session())
-            .watchingKeys(settings);
+    MessageRows messages = new MessageRows(flat, settings);
     if (settings.options().on(SfOption.EXACTLY_ONCE) || NullIds.areOfStream(task.schema())) {
       messages.deriveIds(NullIds.position(flat.schema()));
     }
@@ -76,6 +74,9 @@ final class MessageInput implements RowInput {
       errors.reject(row, malformed);
       return;
     }
+    if (count > 1) {
+      messages.requireDistinctKeys(output.keysOfLastTable());
+    }
     writeParsed(row, count);
   }
 
@@ -92,8 +93,8 @@ final class MessageInput implements RowInput {
         rejected.add(index);
       }
     }
-    if (count > 1) {
-      messages.compareKeys(rejected, output.keysOfLastTable());
+    if (count > 1) { // the lane may have told the table's keys only now
+      messages.requireDistinctKeys(output.keysOfLastTable());
     }
     if (first != null) {
       messages.reject(rejected);

@@ -74,8 +74,7 @@ final class MistakeWatch {
     List<Warning> warnings = new ArrayList<>();
     IdleOptions.warnings(settings).stream().filter(this::isFirst).forEach(warnings::add);
     newKeys.add(fields, told, settings.options()).ifPresent(warnings::add);
-    long inMessages = fields.stream().mapToLong(FieldWatch.Seen::repeats).sum();
-    keysWarning(settings, tasks, inMessages).ifPresent(warnings::add);
+    keysWarning(settings, tasks).ifPresent(warnings::add);
     return warnings;
   }
 
@@ -108,12 +107,8 @@ final class MistakeWatch {
     return EngineContext.shared().warnOnce().isFirst(MistakeWatch.class, List.of(writer, subject));
   }
 
-  private Optional<Warning> keysWarning(
-      LaneSettings settings, List<Collisions> tasks, long inMessages) {
+  private Optional<Warning> keysWarning(LaneSettings settings, List<Collisions> tasks) {
     Collisions batch = tasks.stream().reduce(Collisions.NONE, Collisions::plus);
-    if (2 * inMessages > batch.replaced()) {
-      return Optional.empty(); // FieldWatch has counted most of them exactly, and knows their cure
-    }
     Collisions recent = window.plus(batch);
     window = recent.rows() < WINDOW_ROWS && !recent.areMany() ? recent : Collisions.NONE;
     return Stream.concat(Stream.of(batch, recent), tasks.stream())

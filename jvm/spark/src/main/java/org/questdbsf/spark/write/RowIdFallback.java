@@ -37,6 +37,9 @@ final class RowIdFallback {
         throw e;
       }
     }
+    if (NullIds.position(request.schema()) < 0) {
+      request.table().readsIn(request.plan()).rejectLossOfIds(request.options().target());
+    }
     written = NullIds.withColumn(request.schema());
     StartCheck again = new StartCheck(request.options(), written, false, request.queryId());
     again.forStagedWrite();

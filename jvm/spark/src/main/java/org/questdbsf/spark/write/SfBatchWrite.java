@@ -21,9 +21,9 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.ui.QuestDbTab;
 import org.slf4j.Logger;
+import org.questdbsf.staged.rows.EqualKeys;
 
 /** One batch write on the driver. */
 final class SfBatchWrite implements BatchWrite {
@@ -95,6 +95,10 @@ final class SfBatchWrite implements BatchWrite {
     if (withIds != null) {
       factory.fillingIds(withIds, staged.expectFreshIds(TableSpec.ROW_ID));
     }
+    if (staged != null && run.settings().staged().comparesKeys()) {
+      String version = run.settings().options().text(SfOption.VERSION_COLUMN).orElse(null);
+      staged.reject(new EqualKeys(version, /* keepsIdentical= */ withIds != null));
+    }
     job.starts(results.watchJob(session.sparkContext()));
     return factory.holding(exact.begin(info.numPartitions(), budget));
   }
@@ -141,7 +145,6 @@ final class SfBatchWrite implements BatchWrite {
 
   private void committed(List<SfCommitMessage> messages) {
     SfCommitMessage.warnIfBlank(registry, run, messages);
-    NullIds.warn(run, results.nullIds());
     if (staged == null) {
       messages.forEach(message -> run.wrote(message.tables()));
     } else {

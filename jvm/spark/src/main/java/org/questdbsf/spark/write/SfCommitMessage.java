@@ -10,13 +10,9 @@ import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.questdbsf.admission.TextColumn;
-import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
-import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TimeSpan;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.deadletter.RepeatedLetters;
 import org.questdbsf.spark.driver.DuplicateCheck;
 import org.questdbsf.spark.driver.QueryRegistry;
@@ -27,13 +23,11 @@ import org.questdbsf.spark.json.FieldWatch;
 import org.questdbsf.spark.lane.LetterLimit;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.staged.rows.Committed;
-import org.slf4j.Logger;
 
 /**
  * What a task that has committed tells the driver, through {@link TaskResults}.
@@ -61,8 +55,6 @@ record SfCommitMessage(
     Placement placement,
     IdDigest ids)
     implements WriterCommitMessage {
-  private static final Logger LOG = EscapingLogger.of(SfCommitMessage.class);
-  private static final long LOOKUP_MILLIS = 2_000;
 
   static SfCommitMessage of(
       TaskReport report,
@@ -170,7 +162,7 @@ record SfCommitMessage(
         messages.stream().map(SfCommitMessage::fields).filter(Objects::nonNull).toList();
     List<Warning> warnings = new ArrayList<>();
     if (!seen.isEmpty()) {
-      warnings.addAll(FieldWatch.of(run.options()).add(seen, () -> dedupKeys(run.settings())));
+      warnings.addAll(FieldWatch.of(run.options()).add(seen));
     }
     List<Collisions> collisions = messages.stream().map(SfCommitMessage::collisions).toList();
     warnings.addAll(MistakeWatch.of(run).add(run.settings(), collisions, seen, warnings));
@@ -204,24 +196,6 @@ record SfCommitMessage(
               "%s: All messages of a batch were blank (%s), so it has written no rows. Check the export or the feed that fills json_column."
                   .formatted(run.options().target(), input.blanks())));
     }
-  }
-
-  /** The table's keys without its time. If its server does not tell, those of the options count. */
-  private static List<String> dedupKeys(LaneSettings settings) {
-    SfOptions options = settings.options();
-    List<String> keys = new ArrayList<>(options.list(SfOption.DEDUP_KEYS));
-    keys.addAll(options.list(SfOption.UPDATE_KEYS));
-    try {
-      options
-          .text(SfOption.TABLE)
-          .flatMap(
-              new ServerTables(settings.config().connectSettings().within(LOOKUP_MILLIS))::describe)
-          .ifPresent(table -> keys.addAll(table.dedupKeys()));
-    } catch (SfException e) {
-      LOG.debug("Cannot look up the keys of {}.", options.target(), e);
-    }
-    String time = Names.fold(options.text(SfOption.TIMESTAMP).orElse(""));
-    return keys.stream().filter(key -> !Names.fold(key).equals(time)).toList();
   }
 
   /** Tells the run if the reports cover all frames of their batch, as they do without retries. */

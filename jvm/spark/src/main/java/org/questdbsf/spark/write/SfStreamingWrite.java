@@ -21,7 +21,6 @@ import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.GatherRule;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.spark.rowid.NullIds;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. */
@@ -89,7 +88,6 @@ record SfStreamingWrite(
 
   private void committed(List<SfCommitMessage> messages) {
     SfCommitMessage.warnIfBlank(QueryRegistry.shared(), run, messages);
-    NullIds.warn(run, results.nullIds());
     SfCommitMessage.checkDuplicates(run, results.job(), messages);
     end(messages, SfCommitMessage.reports(messages));
     TaskShape shape = TaskShape.of(messages);

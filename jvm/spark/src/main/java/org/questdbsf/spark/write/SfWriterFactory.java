@@ -206,18 +206,26 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
         settings.options().isSet(SfOption.JSON_COLUMN) && !NullIds.areOfStream(written);
     StructType rows = parses ? new FlatSchema(settings.options(), written).schema() : written;
     UnaryOperator<InternalRow> ids;
-    if (NullKafkaKeys.areWatched(settings)) {
-      ids = NullKafkaKeys.counting(rows, results::countNullId);
+    boolean rejects = NullIds.areRejected(settings);
+    if (rejects && NullKafkaKeys.areKeys(settings)) {
+      ids = NullKafkaKeys.checking(rows, () -> fail(NullKafkaKeys.rejection(settings)));
     } else if (NullIds.position(rows) >= 0) {
-      ids =
-          new NullIds(settings, rows, withIds != null, highHalfOfIds, taskId, results::countNullId)
-              ::apply;
+      Runnable onNull =
+          rejects && NullIds.mayBeKey(settings)
+              ? () -> fail(NullIds.rejection(settings))
+              : () -> {};
+      ids = new NullIds(settings, rows, withIds != null, highHalfOfIds, taskId, onNull)::apply;
     } else {
       return TaskIds.none();
     }
     return parses
         ? TaskIds.ofMessageRows(ids, written.length() != schema.length())
         : TaskIds.ofRows(ids);
+  }
+
+  /** The job is at fault and not the row, so this bypasses the dead-letter queue. */
+  private static void fail(SfException rejection) {
+    throw TaskErrors.brief(rejection.code(), rejection.detail());
   }
 
   /** Writes the version first, because another version might fail on the rest or misread it. */

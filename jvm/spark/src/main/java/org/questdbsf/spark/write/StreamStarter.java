@@ -47,8 +47,6 @@ record StreamStarter(WriteRequest request, WriteChecks checks) {
     check
         .streamWarnings(table.session(), request.plan().stream())
         .forEach(warning -> registry.warn(run, warning));
-    CopiedIds.warning(request, checked.settings())
-        .ifPresent(warning -> registry.warn(run, warning));
     run.openGate(table.session()).watch();
     QuestDbTab.show(request.context(), registry);
     return run;

@@ -13,7 +13,7 @@ final class TaskErrors {
   /** Whether an error is about a name, a value or a size. It may be that of an earlier row. */
   static boolean isAboutData(SfException e) {
     return switch (e.code()) {
-      case VALUE_INVALID, NAME_INVALID, FRAME_TOO_LARGE -> true;
+      case VALUE_INVALID, NAME_INVALID, FRAME_TOO_LARGE, NULL_DEDUP_KEY -> true;
       default -> false;
     };
   }

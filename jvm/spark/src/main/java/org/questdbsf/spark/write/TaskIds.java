@@ -13,7 +13,7 @@ import org.questdbsf.spark.rowid.RowIds;
 /**
  * The three places at which a task's writer may handle {@code sf_row_id}, or Kafka's keys.
  *
- * @param decorator wraps the writer, to give each input row its id or to count the nulls
+ * @param decorator wraps the writer, to give each input row its id or to reject nulls
  * @param ofMessageRow does the same for each row of a JSON message
  * @param onLetter sees each input row that becomes a dead letter
  */
@@ -51,13 +51,13 @@ record TaskIds(
     };
   }
 
-  /** Fills or counts the null ids of whole input rows. */
+  /** Fills or rejects the null ids of whole input rows. */
   static TaskIds ofRows(UnaryOperator<InternalRow> ids) {
     return decorating(next -> ForwardingWriter.mapping(next, ids));
   }
 
   /**
-   * Fills or counts the null ids after a message is parsed, because its rows must not share an id.
+   * Fills or rejects the null ids after a message is parsed, because its rows must not share an id.
    *
    * @param addsColumn whether the input rows end before the column
    */

@@ -4,7 +4,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowRun;
@@ -13,7 +12,6 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
-import org.questdbsf.spark.rowid.NullIds;
 
 /**
  * Shows the rows that a task has encoded to its {@link KeySample}, with the keys of their tables.
@@ -30,6 +28,7 @@ final class TaskKeys {
     SfOptions options = settings.options();
     boolean exempt =
         settings.plan().designated() == null
+            || !settings.tasksCompareKeys()
             || options.isSet(SfOption.VERSION_COLUMN)
             || options.isSet(SfOption.UPDATE_KEYS)
             || options.on(SfOption.EXACTLY_ONCE);
@@ -68,11 +67,7 @@ final class TaskKeys {
     KeySample.Target target = targets.get(rows.lastBinding());
     if (target == null) {
       String table = settings.forUser(rows.lastBinding().block().table());
-      List<String> keys = List.copyOf(keys(rows));
-      // The commit of a staged write counts repeated row IDs and Kafka keys exactly.
-      boolean isCounted =
-          settings.staged() != null && (NullIds.isAmong(keys) || KafkaKeys.areAmong(keys));
-      target = sample.target(new Collisions.Table(table, isCounted ? List.of() : keys));
+      target = sample.target(new Collisions.Table(table, List.copyOf(keys(rows))));
       targets.put(rows.lastBinding(), target);
     }
     return target;

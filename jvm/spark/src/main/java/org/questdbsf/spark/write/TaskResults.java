@@ -9,7 +9,6 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.util.CollectionAccumulator;
-import org.apache.spark.util.LongAccumulator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.PlainErrors;
 import org.questdbsf.error.SfException;
@@ -32,7 +31,6 @@ final class TaskResults implements Serializable {
   private final CollectionAccumulator<Object> ofFailed;
   private final CollectionAccumulator<Object> sent;
   private final CollectionAccumulator<Object> held;
-  private final LongAccumulator nullIds;
   private final boolean jarIsLate = Sessions.isJarLate();
   private transient JobWatch job; // only on the driver
 
@@ -41,7 +39,6 @@ final class TaskResults implements Serializable {
     ofFailed = Accumulators.ofFailedTasks(context);
     sent = Accumulators.ofFailedTasks(context);
     held = context.collectionAccumulator();
-    nullIds = context.longAccumulator();
   }
 
   /** On the driver: begins to watch the job of these tasks, which this thread starts next. */
@@ -52,15 +49,6 @@ final class TaskResults implements Serializable {
 
   JobWatch job() {
     return job;
-  }
-
-  /** On an executor: counts a row that is written with a null {@code sf_row_id} or Kafka key. */
-  void countNullId() {
-    nullIds.add(1L);
-  }
-
-  long nullIds() {
-    return nullIds.sum();
   }
 
   /** On an executor: returns a writer that reports here. */

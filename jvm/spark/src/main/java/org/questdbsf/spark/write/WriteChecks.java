@@ -37,6 +37,9 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
             .ignoring(request.options().ignoredWarnings())
             .open()) {
       Checked checked = fallback.run(check, number);
+      if (!request.overwrites() && staging.run() == null) {
+        CopiedIds.check(request, checked.settings());
+      }
       if (context.isLocal()) {
         LanePools.shared().prepareDisk(request.options());
       }

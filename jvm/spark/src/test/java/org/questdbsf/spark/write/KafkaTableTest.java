@@ -65,11 +65,11 @@ class KafkaTableTest extends WithTestServer {
   }
 
   @Test
-  void rowsWithAnyNullKeyAreCountedAndKept() throws Exception {
+  void rowsWithAnyNullKeyAreFound() throws Exception {
     StructType schema = StructType.fromDDL(KEYED + ", v LONG");
-    assertTrue(NullKafkaKeys.areWatched(OneTask.creatingTable(schema, options(null)).settings()));
+    assertTrue(NullKafkaKeys.areKeys(OneTask.creatingTable(schema, options(null)).settings()));
     AtomicInteger nulls = new AtomicInteger();
-    var counting = NullKafkaKeys.counting(schema, nulls::incrementAndGet);
+    var counting = NullKafkaKeys.checking(schema, nulls::incrementAndGet);
     UTF8String topic = UTF8String.fromString("rides");
     for (InternalRow row :
         List.of(
@@ -113,6 +113,26 @@ class KafkaTableTest extends WithTestServer {
     String error = assertThrows(Exception.class, () -> task.write(List.of(message))).getMessage();
     assertTrue(error.contains("nulls_boolean=zero"), error);
     assertFalse(error.contains("protobuf"), error);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'1, 2', , ", "'1, 1', , ", "'1, 2', ROWS_MERGED, 2"})
+  void theRowsOfOneMessageNeedAnotherKey(String values, String allow, Long stored)
+      throws Exception {
+    String split = "json_column=value;json_schema=a INT;json_rows=$;json_fields=a @";
+    OneTask task =
+        OneTask.creatingTable(MESSAGES, options(split + (allow == null ? "" : ";allow=" + allow)));
+    UTF8String text = UTF8String.fromString("[" + values + "]");
+    List<InternalRow> message = List.of(row(0L, UTF8String.fromString("rides"), 0, 0L, text));
+    if (stored == null) {
+      SfException e = assertThrows(SfException.class, () -> task.write(message));
+      assertEquals(ErrorCode.ROWS_MERGED, e.code());
+      assertEquals(0L, server.query("SELECT count() FROM " + table).get(0)[0]);
+    } else {
+      assertEquals(List.of(), task.write(message));
+      server.awaitApplied(table);
+      assertEquals(stored, server.query("SELECT a::LONG FROM " + table).get(0)[0]);
+    }
   }
 
   private static InternalRow row(Object... values) {

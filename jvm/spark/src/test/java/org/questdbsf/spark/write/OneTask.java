@@ -131,7 +131,7 @@ public final class OneTask {
     List<FieldWatch.Seen> fields = Stream.ofNullable(task.fields()).toList();
     MistakeWatch mistakes = MistakeWatch.of(new WriteRun(null, settings, null, null));
     List<Warning> warnings = new ArrayList<>(startWarnings);
-    warnings.addAll(FieldWatch.of(options).add(fields, () -> options.list(SfOption.DEDUP_KEYS)));
+    warnings.addAll(FieldWatch.of(options).add(fields));
     warnings.addAll(mistakes.add(settings, List.of(task.collisions()), fields, warnings));
     warnings.addAll(mistakes.addTextColumns(settings, task.textColumns()));
     return warnings;

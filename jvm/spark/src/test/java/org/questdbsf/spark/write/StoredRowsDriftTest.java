@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.TestSpark;
+import java.nio.file.Files;
 
 /** Tests that rows in the dead-letter queue do not count for schema drift. */
 @ExtendWith(TestSpark.class)
@@ -106,10 +107,20 @@ class StoredRowsDriftTest {
     options.putAll(
         Map.of(
             "json_schema", "ts TIMESTAMP, k INT, v INT", "json_rows", rows, "json_fields", fields));
+    options.put("allow", "NULL_DEDUP_KEY");
     assertEquals(List.of(), batch(message.formatted("true")));
-    assertEquals(
-        List.of(WarningCode.TIMESTAMP_UNIT_GUESSED, WarningCode.NULL_DEDUP_KEY),
-        codes(batch(message.formatted("2"))));
+    assertEquals(List.of(WarningCode.TIMESTAMP_UNIT_GUESSED), codes(batch(message.formatted("2"))));
+  }
+
+  @Test
+  void anAbsentKeyIsRejectedButANullIsStored() throws Exception {
+    batch(GOOD, "{ts:NOW,k:null,v:2,n:1}", "{ts:NOW,v:3,n:1}");
+    assertEquals(2, TestSpark.count(options.get("table")));
+    assertEquals(3, TestSpark.number("SELECT sum(v) FROM " + options.get("table")));
+    try (Stream<Path> files = Files.walk(letters)) {
+      String letter = Files.readString(files.filter(Files::isRegularFile).findAny().orElseThrow());
+      assertTrue(letter.contains("NULL_DEDUP_KEY") && letter.contains("\"keys\""), letter);
+    }
   }
 
   @Test

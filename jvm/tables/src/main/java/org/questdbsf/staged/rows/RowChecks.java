@@ -83,7 +83,7 @@ public record RowChecks(
   }
 
   private static String adviceOnSharedKeys(TableDescription table) {
-    if (RepeatedIds.hasRowIds(table)) {
+    if (EqualKeys.hasRowIds(table)) {
       return "If the new rows are derived from those, drop the column sf_row_id, so that"
           + " each new row gets its own ID. Keep the condition.";
     }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
@@ -91,8 +90,8 @@ public final class Staging {
   /** See {@link Committed#wasBlank}. Set by {@link #awaitRows}. */
   private boolean inputWasBlank;
 
-  /** Null before {@link #awaitRows}, and unless the row ID is a key. */
-  private RepeatedIds repeatedIds;
+  /** Null if the last of several rows with equal keys may win. */
+  private EqualKeys equalKeys;
 
   /** Null before {@link #finish}. */
   private FinishedTable finished;
@@ -191,6 +190,11 @@ public final class Staging {
     return now;
   }
 
+  /** Makes {@link #awaitRows} apply this rule. */
+  public void reject(EqualKeys rule) {
+    equalKeys = rule;
+  }
+
   /** Waits until all rows are applied, and checks them against what the tasks have sent. */
   public NewRows awaitRows(Committed sent) throws SqlFailure, InterruptedException {
     asFilled = awaitAndDescribe(stagingName);
@@ -200,7 +204,9 @@ public final class Staging {
     NewRows rows = validRows(sent, committed, found);
     requireCountMatches(sent, rows.count());
     inputWasBlank = sent.wasBlank();
-    final long merged = sent.rows() - sent.dropped() - rows.count();
+    if (equalKeys != null) {
+      equalKeys.checkMerged(asCreated, sent.rows() - sent.dropped() - rows.count());
+    }
     rows = removeExpired(rows);
     if (expiredRows > 0) {
       span = StagedAttempts.read(db, asFilled, isNumbered(), committed).span();
@@ -213,13 +219,10 @@ public final class Staging {
     if (!hasUserKeys() || !isNumbered() || keys(rows).areUnique(span)) {
       rows = rows.withUniqueKeys();
     } else {
+      if (equalKeys != null) {
+        equalKeys.check(keys(rows), span);
+      }
       new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey());
-    }
-    if (RepeatedIds.areKeyOf(asCreated)) {
-      repeatedIds =
-          rows.keysMayRepeat()
-              ? RepeatedIds.count(keys(rows), span)
-              : new RepeatedIds(merged, true);
     }
     needsCopy = !rows.attempts().isEmpty() || rows.keysMayRepeat();
     return rows;
@@ -298,9 +301,7 @@ public final class Staging {
 
   /** Says which of the valid rows the target does not keep. Call this after the commit. */
   public List<Warning> warnings() {
-    Optional<Warning> ofIds =
-        Optional.ofNullable(repeatedIds).flatMap(ids -> ids.warning(target.name(), asCreated));
-    return Stream.concat(expiryWarning().stream(), ofIds.stream()).toList();
+    return expiryWarning().stream().toList();
   }
 
   private Optional<Warning> expiryWarning() {

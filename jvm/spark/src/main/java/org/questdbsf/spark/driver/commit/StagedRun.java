@@ -13,6 +13,7 @@ import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.EqualKeys;
 
 /**
  * A {@link StagedWrite} within its Spark statement. It shows the write's steps, and closes the
@@ -154,6 +155,11 @@ public final class StagedRun {
   /** See {@link OpenWrite#expectFreshIds}. */
   public long expectFreshIds(String column) {
     return open.expectFreshIds(column);
+  }
+
+  /** See {@link OpenWrite#reject}. */
+  public void reject(EqualKeys rule) {
+    open.reject(rule);
   }
 
   StagedStep step() {
