@@ -76,25 +76,33 @@ def _without_columns(scene: Scene) -> str:
 
 def _null_keys(scene: Scene) -> str:
     _feed(scene)
-    scene.save(_file(scene, 0, *_NULLS), "append")
-    message = scene.warning("[NULL_KAFKA_KEY]")
-    scene.spark.sql(f"DELETE FROM {scene.name} {re.findall(r'WHERE [^.]+', message)[0]}")
+    message = error_of(lambda: scene.save(_file(scene, 0, *_NULLS), "append"))
+    assert "NULL_DEDUP_KEY" in message, message
+    _assert_rows(scene, _LIVE)
     return _backfill(scene, message, lambda rows, _: scene.save(rows, "append"), *_NULLS)
 
 
-def _merged(words: str, **options: str) -> Callable[[Scene], str]:
-    def story(scene: Scene) -> str:
-        def append(rows: Any, _: int = 0) -> None:
-            scene.save(rows, "append", **options)
+def _constant_keys(scene: Scene) -> Any:
+    _feed(scene)
+    values = (f"{_NOON} ts", "0 device", "int(id) a", "0 b")
+    return scene.spark.range(0, 500, 1, 1).selectExpr(*values, *_CONSTANTS)
 
-        _feed(scene)
-        values = (f"{_NOON} ts", "0 device", "int(id) a", "0 b")
-        append(scene.spark.range(0, 500, 1, 1).selectExpr(*values, *_CONSTANTS))
-        message = scene.warning(words)
-        scene.spark.sql(f"DELETE FROM {scene.name} WHERE topic = 'history'")
-        return _backfill(scene, message, append, *_CONSTANTS)
 
-    return story
+def _merged(scene: Scene) -> str:
+    scene.save(_constant_keys(scene), "append")
+    message = scene.warning("If the rows are a backfill")
+    scene.spark.sql(f"DELETE FROM {scene.name} WHERE topic = 'history'")
+    return _backfill(scene, message, lambda rows, _: scene.save(rows, "append"), *_CONSTANTS)
+
+
+def _merged_atomically(scene: Scene) -> str:
+    def append(rows: Any, _: int = 0) -> None:
+        scene.save(rows, "append", atomic="on")
+
+    message = error_of(lambda: append(_constant_keys(scene)))
+    assert "500 new rows" in message, message
+    _assert_rows(scene, _LIVE)
+    return _backfill(scene, message, append, *_CONSTANTS)
 
 
 def _overwrite_for_each_device(scene: Scene) -> str:
@@ -102,10 +110,8 @@ def _overwrite_for_each_device(scene: Scene) -> str:
         rows.writeTo(scene.name).overwrite(expr(f"device = {device}"))
 
     _feed(scene)
-    overwrite(_file(scene, 0, *_NULLS), 0)
-    scene.warning("3 new rows were not stored")
-    message = error_of(lambda: overwrite(_file(scene, 1, *_NULLS), 1))
-    assert not re.search(rf"NULL_KAFKA_KEY.*{scene.table}", scene.log())
+    message = error_of(lambda: overwrite(_file(scene, 0, *_NULLS), 0))
+    assert "ROWS_MERGED" in message, message
     return _backfill(scene, message, overwrite, *_NULLS)
 
 
@@ -116,14 +122,13 @@ def _copied_keys(scene: Scene) -> str:
         return rows.selectExpr("ts", f"{device} device", "a", "b", *keys)
 
     _feed(scene)
-    scene.save(derived(9), "append", atomic="on")
-    assert not re.search(rf"KAFKA_KEYS_COPIED.*{scene.table}", scene.log())
-    derived(9).writeTo(scene.name).append()
-    message = scene.warning("[KAFKA_KEYS_COPIED]")
+    message = error_of(derived(5).writeTo(scene.name).append)
+    assert "KAFKA_KEYS_COPIED" in error_of(lambda: scene.save(derived(5), "append", atomic="on"))
+    scene.save(derived(9), "append", allow=re.findall(r"set allow=(\w+)", message)[0])
+    _assert_rows(scene, _LIVE)
     for _ in range(2):
         scene.save(_pasted(message, derived(5)), "append")
         _assert_rows(scene, _LIVE + Counter({(5, 1, 1): 1, (5, 2, 2): 1}))
-    assert scene.warning("[KAFKA_KEYS_COPIED]") == message, "the new keys draw the warning too"
     return message
 
 
@@ -169,8 +174,8 @@ def _new_flag(keeps_nulls: bool) -> Callable[[Scene], str]:
 ALL: dict[str, Callable[[Scene], str]] = {
     "a backfill without Kafka's columns": _without_columns,
     "null Kafka keys": _null_keys,
-    "constant Kafka keys": _merged("If the rows are a backfill"),
-    "constant Kafka keys in an atomic append": _merged("499 new rows were not stored", atomic="on"),
+    "constant Kafka keys": _merged,
+    "constant Kafka keys in an atomic append": _merged_atomically,
     "Kafka keys in an overwrite for each device": _overwrite_for_each_device,
     "copied Kafka keys": _copied_keys,
     "a new flag that defaults to false": _new_flag(keeps_nulls=False),

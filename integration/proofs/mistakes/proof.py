@@ -19,7 +19,15 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from integration.proofs.mistakes import advice, decoders, kafka_tables, stories, streams, values
+from integration.proofs.mistakes import (
+    advice,
+    decoders,
+    kafka_tables,
+    keys,
+    stories,
+    streams,
+    values,
+)
 from integration.proofs.mistakes.bench import Bench, bench
 from integration.proofs.mistakes.cures import ALL, CURES
 from integration.proofs.mistakes.follow import follow
@@ -285,7 +293,7 @@ def _follow_cures(run: Run, spark: Any) -> None:
     }
     trials |= {
         (name, "batch"): partial(stories.tell, story, *place, log)
-        for name, story in (stories.ALL | kafka_tables.ALL).items()
+        for name, story in (stories.ALL | kafka_tables.ALL | keys.ALL).items()
     }
     trials |= {
         (name, "streams"): partial(stories.tell, story, *place, log)

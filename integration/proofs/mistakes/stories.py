@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from pyspark.sql.functions import expr, lit
+from pyspark.sql.functions import lit
 
 from integration.proofs.mistakes import partitioning
 from questdb_sf.spark import execute
@@ -244,41 +244,9 @@ def _backfill_without_ids(scene: Scene) -> str:
     return message
 
 
-def _copied_ids(scene: Scene) -> str:
-    scene.give_ids()
-    day = scene.read().where(SECOND_DAY)
-    scene.save(day.withColumn("v", lit(5)), "append")
-    message = scene.warning("was read from this table")
-    scene.assert_days(2, 10, 2, 2, 2, 2)
-    derived = day.withColumn("id", day.id + 2).withColumn("sf_row_id", expr("uuid()"))
-    scene.save(derived, "append", atomic="on")
-    scene.assert_days(2, 20, 2, 2, 2, 2)
-    joined = scene.stream(scene.rows(3, value=3)).join(scene.read().drop("v"), ["ts", "id"])
-    scene.run(joined)
-    message += scene.warning("was read from this table")
-    scene.run(joined.drop("sf_row_id"), exactly_once="on")
-    scene.assert_days(2, 20, 12, 2, 2, 2)
-    assert scene.total("{}_v") == 40
-    return message
-
-
-def _repeated_ids(scene: Scene) -> str:
-    scene.give_ids()
-    source = scene.read().where(SECOND_DAY).localCheckpoint()
-    split = source.withColumn("v", expr("explode(array(2L, 3L))"))
-    scene.reload(split, replaceWhere=SECOND_DAY)
-    message = scene.warning(f"2 new rows were not stored in table '{scene.table}'")
-    scene.reload(split.drop("sf_row_id"), replaceWhere=SECOND_DAY)
-    scene.assert_days(2, 10, 2, 2, 2, 2)
-    scene.save(split.withColumn("sf_row_id", expr("uuid()")), "append", atomic="on")
-    scene.assert_days(2, 20, 2, 2, 2, 2)
-    assert scene.total("{}_v") == 30
-    return message
-
-
 def _derived_overwrite(scene: Scene) -> str:
     scene.give_ids()
-    derived = scene.read().where("id = 0").withColumn("id", lit(2))
+    derived = scene.read().select("*", "sf_row_id").where("id = 0").withColumn("id", lit(2))
     message = error_of(lambda: scene.reload(derived, replaceWhere="id = 2"))
     for _ in range(2):
         scene.reload(derived.drop("sf_row_id"), replaceWhere="id = 2")
@@ -340,8 +308,6 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "a backlog that outlasts a TTL": _backlog,
     "retention by DELETE": _retention_by_delete,
     "a backfill without row IDs": _backfill_without_ids,
-    "an append of copied row IDs": _copied_ids,
-    "repeated row IDs": _repeated_ids,
     "derived rows in a selective overwrite": _derived_overwrite,
     "a repeated hour": _repeated_hour,
 }

@@ -366,7 +366,6 @@ class Script:
             self._save_overwrite(query, f", replaceWhere={condition!r}")
             self._replace(rows, selects)
         else:
-            self._require("copied IDs", self._has_ids and not renews_ids)
             self._save_append(query, rows, "", is_atomic=renews_ids)
 
     def _merge_step(self) -> None:

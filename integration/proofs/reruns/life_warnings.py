@@ -22,7 +22,6 @@ WARNINGS = (
     ("gap", "OVERWRITE_RECOVERED", r"without rows"),
     ("order", "ROW_ORDER_CHANGED", ""),
     ("Parquet", "PARQUET_NOT_RESTORED", ""),
-    ("copied IDs", "ROW_ID_COPIED", r"read from this table"),
     ("clock change", "AMBIGUOUS_LOCAL_TIME", ""),
     ("omitted column", "COLUMNS_OMITTED", ""),
     ("repeated batch", "DELETED_ROWS_MAY_RETURN", r"Micro-batch \d+"),

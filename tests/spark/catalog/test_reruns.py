@@ -576,7 +576,7 @@ def test_speculation_alone_does_not_fail_repeated_keys_without_the_hidden_column
     conf.set("spark.speculation", "true")
     try:
         where = {"addr": days.server.addr, "timestamp": "ts", "allow_truncate": "on"}
-        rows.write.save(days.table, "questdb-sf", "overwrite", **where)
+        rows.write.save(days.table, "questdb-sf", "overwrite", allow="ROWS_MERGED", **where)
     finally:
         conf.remove("spark.speculation")
     assert days.server.sql(f"SELECT v FROM {days.table} ORDER BY v") == [[0], [1]]

@@ -22,7 +22,6 @@ MISTAKES = (
     "OPTION_IGNORED",
     "AMBIGUOUS_LOCAL_TIME",
     "BLANK_MESSAGES",
-    "ROW_ID_COPIED",
 )
 
 
@@ -105,7 +104,7 @@ def test_the_cure_for_stored_corrections_names_all_that_must_change(
     assert stored(server, table, "id") == ALL[80:]
 
 
-@pytest.mark.parametrize("way", ["atomic", "table_column", "new tables", "catalog", "cut times"])
+@pytest.mark.parametrize("way", ["table_column", "new tables", "catalog", "cut times"])
 def test_equal_keys_are_found_on_each_way(spark, server, table, options, trades, warned, way):
     if way == "new tables":
         options["dedup_keys"] = "pair"
@@ -114,9 +113,7 @@ def test_equal_keys_are_found_on_each_way(spark, server, table, options, trades,
             f"CREATE TABLE {table} (ts TIMESTAMP, pair SYMBOL, id LONG) TIMESTAMP(ts)"
             " PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts, pair)"
         )
-    if way == "atomic":
-        append(trades, options, atomic="on")
-    elif way == "catalog":
+    if way == "catalog":
         spark.conf.set("spark.sql.catalog.warned", "org.questdbsf.spark.QuestDbCatalog")
         spark.conf.set("spark.sql.catalog.warned.addr", server.addr)
         spark.conf.set("spark.sql.catalog.warned.ntz_zone", "Asia/Tokyo")  # for its other tables
@@ -253,26 +250,6 @@ def test_blank_input_and_a_clock_change_warn(spark, server, table, options, warn
     with pytest.raises(Exception, match=r"VALUE_INVALID.*blank, so it would remove 2 rows"):
         lines("").write.save(None, "questdb-sf", "overwrite", allow_truncate="on", **options)
     assert stored(server, table, "hour(ts)") == [[15], [15]]
-
-
-def test_an_append_warns_if_its_row_ids_come_from_its_table(
-    spark, server, table, options, trades, warned
-):
-    append(trades.selectExpr("*", "uuid() sf_row_id"), options, dedup_keys="sf_row_id")
-    del options["create_table"]
-    read = spark.read.load(table, "questdb-sf", addr=server.addr).where("id = 0")
-    ids = read.selectExpr("id", "sf_row_id old")
-    append(read.drop("sf_row_id").join(ids, "id").withColumnRenamed("old", "sf_row_id"), options)
-    append(spark.createDataFrame(read.collect(), read.schema), options)
-    assert stored(server, table, "id") == ALL
-    for renewed in ("uuid()", "md5(sf_row_id)"):
-        append(read.selectExpr("ts", "pair", "100L id", f"{renewed} sf_row_id"), options)
-    traced, untraced = warned()
-    assert "sf_row_id was read" in traced
-    assert "sf_row_id may have been read" in untraced
-    assert stored(server, table, "id") == [*ALL, [100], [100]]
-    append(trades.selectExpr("*", "'copied' sf_row_id"), options)
-    assert "fill the column sf_row_id with uuid()" in warned()[2]
 
 
 def test_units_and_nulls_apply_once_their_columns_have_the_type(

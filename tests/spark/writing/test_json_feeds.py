@@ -4,6 +4,7 @@
 """
 
 import json
+import re
 from contextlib import contextmanager
 
 import pytest
@@ -14,7 +15,6 @@ from tests.harness.ports import free_port
 from tests.harness.relay import Relay
 from tests.harness.spark import Feed, end_writes, time_zone, write_stream
 from tests.harness.waiting import eventually
-from tests.harness.warning_codes import logged
 from tests.spark.feeds import MS, SHAPES, S, at
 
 pytestmark = pytest.mark.spark
@@ -112,23 +112,24 @@ def test_rows_that_are_dropped_from_frames_count_too(spark, server, table, optio
     assert not list(letters.glob("*.qwp"))
 
 
-def test_rows_of_one_message_warn_only_if_their_keys_are_equal(spark, options, tmp_path):
+def test_rows_of_one_message_fail_only_if_they_differ_and_their_keys_are_equal(
+    spark, options, tmp_path
+):
     options |= SPLIT | letters_in(tmp_path)
     later = json.dumps({"data": [{"t": MS + n, "p": 1} for n in range(3)]})
     distinct = [trades(1, 2, "x", "y"), later.replace("}]", '}], "pair": "A"')]
     told = write(spark, distinct, TRADE, options | {"dedup_keys": "pair,p"})
-    assert not logged(told, "ROWS_MERGED", "NULL_DEDUP_KEY")
-    told = write(spark, [trades(1, 2, 1, 1, 3)], TRADE, options)  # only the table has the keys
-    (merged,) = logged(told, "ROWS_MERGED")
-    assert "2 of this batch's 5 rows" in merged and "path #" in merged
+    assert "ROWS_MERGED" not in told
+    identical = options | {"json_fields": "pair $.pair, n p"}
+    assert "ROWS_MERGED" not in write(spark, [trades(1, 2, 1)], TRADE, identical)
+    told = write(spark, [trades(1, 2, 1)], TRADE, options)  # only the table has the keys
+    assert re.search(r"ROWS_MERGED.*positions 0 and 2.*path #", told), told
 
 
-def test_equal_keys_warn_in_a_stream_that_began_in_an_outage(
-    spark, server, table, options, tmp_path
-):
+def test_equal_keys_fail_a_stream_that_began_in_an_outage(spark, server, table, options, tmp_path):
     write(spark, [trades(1)], TRADE, options | SPLIT | {"dedup_keys": "pair,p"})
     feed = Feed(tmp_path / "in", "value STRING")
-    with Relay(server) as relay, warnings_of(spark) as warnings:
+    with Relay(server) as relay:
         options |= SPLIT | in_outage(relay.addr, tmp_path)
         options |= {"json_schema": TRADE, "timestamp": TRADE.split(maxsplit=1)[0]}
         query = write_stream(feed.stream(spark), tmp_path / "checkpoint", options)
@@ -137,20 +138,18 @@ def test_equal_keys_warn_in_a_stream_that_began_in_an_outage(
         relay.open()
         server.await_count(table, 2)
         feed.add([{"value": trades(3, 4, 3)}])
-        query.processAllAvailable()
-        query.stop()
-    assert any("[ROWS_MERGED]" in one and "1 of this batch's 3 rows" in one for one in warnings)
+        with pytest.raises(Exception, match="ROWS_MERGED"):
+            query.processAllAvailable()
 
 
-def test_an_absent_key_of_the_table_warns_at_once(spark, server, table, options):
+def test_an_absent_key_of_the_table_is_rejected(spark, server, table, options):
     server.sql(
         f"CREATE TABLE {table} (ts TIMESTAMP, id VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL"
         " DEDUP UPSERT KEYS(ts, id)"
     )
     messages = [json.dumps({"ts": S, key: "a"}) for key in ("id", "key")]
     told = write(spark, messages, "ts TIMESTAMP, id STRING", options)
-    assert "key 'id'" in "".join(logged(told, "NULL_DEDUP_KEY"))
-    assert "'key'" in told
+    assert re.search(r"NULL_DEDUP_KEY.*key 'id' would be null.*'key'", told), told
 
 
 FINE = [json.dumps({"ts": at("123456789")})]

@@ -49,7 +49,7 @@ def test_the_rows_of_equal_messages_keep_their_own_ids(job, spark_log):
     job.feed.add({"a": n % 2, "m": array_of(n % 3, 7, 7), "b": -n % 5} for n in range(60))
     job.options |= JSON | {"json_rows": "$"}
     assert_repeatable(job, job.feed.stream(job.spark), 180)
-    assert not logged(spark_log(), "ROWS_MERGED", "NULL_DEDUP_KEY", "NULL_ROW_ID")
+    assert not logged(spark_log(), "ROWS_MERGED")
 
 
 @pytest.mark.parametrize(

@@ -3,10 +3,7 @@
 import pytest
 from pyspark.sql.functions import expr
 
-from questdb_sf.spark import on_event
 from tests.harness.spark import Feed, finish, time_zone, write_stream
-from tests.harness.waiting import eventually
-from tests.harness.warning_codes import heard, logged
 
 pytestmark = pytest.mark.spark
 
@@ -70,7 +67,7 @@ def test_a_write_that_replaces_rows_gives_them_ids(spark, server, adopted, way, 
         "redefine": lambda: rows.selectExpr("*", "1 more").writeTo(adopted).replace(),
     }[way]()
     assert_corrected(server)
-    if ids == ["sf_row_id"]:
+    if ids != ["NULL sf_row_id"]:
         assert server.sql("SELECT sf_row_id FROM t WHERE v = 13") == [[KNOWN_ID]]
 
 
@@ -133,29 +130,14 @@ def test_each_row_of_a_message_gets_its_own_id(spark, server):
     assert_corrected(server)
 
 
-@pytest.mark.parametrize("way", ["batch", "atomic", "stream", "foreachBatch"])
-def test_an_append_keeps_its_null_ids_and_warns_once(
-    spark, server, adopted, spark_log, tmp_path, way
-):
+@pytest.mark.parametrize("way", ["batch", "stream"])
+def test_an_append_rejects_null_ids(spark, server, adopted, tmp_path, way):
     feed = Feed(tmp_path / "in", "ts TIMESTAMP, v LONG, sf_row_id STRING")
-    for _ in range(2):
-        feed.add({"ts": 5, "v": value} for value in (8, 9))
-    rows = spark.read.schema(feed.schema).json(str(feed.directory))
-    events = []
-    with on_event(spark, events.append):
+    feed.add({"ts": 5, "v": value} for value in (8, 9))
+    options = {"addr": server.addr, "table": "t", "timestamp": "ts"}
+    with pytest.raises(Exception, match=r"NULL_DEDUP_KEY.*null sf_row_id"):
         if way == "stream":
-            options = {"addr": server.addr, "table": "t", "timestamp": "ts"}
             finish(write_stream(feed.stream(spark), tmp_path / "c", options, availableNow=True))
-        elif way == "foreachBatch":
-            writer = feed.stream(spark).writeStream.trigger(availableNow=True)
-            finish(writer.foreachBatch(lambda batch, _: save(batch, server, "append")).start())
         else:
-            rows.writeTo(adopted).option("atomic", way == "atomic").append()
-        eventually("the event", lambda: heard(events, "NULL_ROW_ID"))
-    server.assert_count("t", 4)
-    if way == "batch":  # follow both cures
-        rows.writeTo(adopted).overwrite(expr("ts < '1970-01-02 00:00:00Z'"))
-        save(rows.withColumn("sf_row_id", expr("uuid()")), server, "append", atomic="on")
-        server.settle("t")
-        assert sorted(v for (v,) in server.sql("SELECT v FROM t")) == [1, 2, 3, *[8] * 4, *[9] * 4]
-    assert len(logged(spark_log(), "NULL_ROW_ID")) == 1
+            spark.read.schema(feed.schema).json(str(feed.directory)).writeTo(adopted).append()
+    assert stored(server, "v") == [[1], [2], [3]]
