@@ -23,6 +23,7 @@ from integration.proofs.mistakes import (
     advice,
     decoders,
     kafka_tables,
+    keys,
     missing_values,
     stories,
     streams,
@@ -299,7 +300,7 @@ def _follow_cures(run: Run, spark: Any) -> None:
     }
     trials |= {
         (name, "batch"): partial(stories.tell, story, *place, log)
-        for name, story in (stories.ALL | kafka_tables.ALL).items()
+        for name, story in (stories.ALL | kafka_tables.ALL | keys.ALL).items()
     }
     trials |= {
         (name, "batch"): partial(stories.tell, story, *place, log)

@@ -9,6 +9,7 @@ import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.staged.request.KeptValues;
+import org.questdbsf.staged.rows.EqualKeys;
 
 /** A {@link StagedWrite} whose staging table takes the rows of its tasks. */
 public final class OpenWrite {
@@ -45,6 +46,11 @@ public final class OpenWrite {
   /** Makes an append fail if it would erase one of these values. */
   public void keep(KeptValues values) {
     staging.keep(values);
+  }
+
+  /** Makes the commit reject different rows with equal deduplication keys. */
+  public void reject(EqualKeys rule) {
+    staging.reject(rule);
   }
 
   /** Moves the rows of these tasks to the table. Call this once the rows are acknowledged. */

@@ -120,7 +120,7 @@ record MergeSink(
   @Override
   @SuppressWarnings("deprecation")
   public StructType schema() {
-    return read.schema();
+    return read.schemaWithIds();
   }
 
   @Override

@@ -2,7 +2,6 @@ package org.questdbsf.spark.sql;
 
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -10,12 +9,10 @@ import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.RecordedType;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.IgnoredWarnings;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
-import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.statement.StatementResult;
@@ -61,11 +58,6 @@ public final class SfSql {
         settings.usesRecordedTypes()
             ? ignored.during(() -> result.recordedTypes(sql, settings.connection()))
             : Map.of();
-    Dataset<Row> rows =
-        ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()), recorded);
-    if (Stream.of(rows.columns()).anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      OwnReads.noteIdsOfStatement(sql, settings.connection().connectSettings());
-    }
-    return rows;
+    return ResultFrame.of(spark, result, ReadColumn.Nanos.of(settings.nanos()), recorded);
   }
 }

@@ -15,6 +15,7 @@ import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.admission.OmittedColumns;
+import org.questdbsf.staged.rows.EqualKeys;
 
 /**
  * A {@link StagedWrite} within its Spark statement. It shows the write's steps, and closes the
@@ -163,6 +164,11 @@ public final class StagedRun {
     open.keep(
         new KeptValues(
             columns.valueConditions(), columns.toString(), columns.adviceToKeep(), atomic));
+  }
+
+  /** See {@link OpenWrite#reject}. */
+  public void reject(EqualKeys rule) {
+    open.reject(rule);
   }
 
   StagedStep step() {
