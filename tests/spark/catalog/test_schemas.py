@@ -29,23 +29,59 @@ def tables(session: Any, schema: str) -> list[str]:
 def test_the_life_of_a_table_in_a_schema(session: Any, server: ServerProcess, spark_log) -> None:
     rows = session.range(0, 2, 1, 1).selectExpr("id", "timestamp_seconds(id) AS ts")
     rows.write.saveAsTable("questdb.silver.t", addr=server.addr)
-    assert tables(session, "SILVER") == ["t"] and tables(session, "public") == ["silver.t"]
+    assert tables(session, "SILVER") == ["t"] and tables(session, "public") == []
     session.sql("CACHE TABLE questdb.`silver.t`")
     session.sql("USE questdb.silver")
     session.sql("INSERT INTO t SELECT id + 2, ts FROM t")
     assert session.table("questdb.`silver.t`").count() == 4
     session.sql("ALTER TABLE t RENAME TO u")
     session.sql("ALTER TABLE u RENAME TO questdb.gold.t")
-    assert tables(session, "public") == ["gold.t"]
+    assert tables(session, "gold") == ["t"]
+    assert [row[0] for row in session.sql("SHOW SCHEMAS").collect()] == ["gold", "public"]
+    with pytest.raises(Exception, match="SHOW TABLES IN `questdb`.`gold`"):
+        session.sql("DROP SCHEMA gold CASCADE")
     assert not session.catalog.databaseExists("questdb.silver")
 
     session.sql("CREATE SCHEMA IF NOT EXISTS gold")
     assert "created concurrently" not in spark_log()
     session.sql("DROP TABLE gold.t")
     assert tables(session, "gold") == []
+    assert [row[0] for row in session.sql("SHOW SCHEMAS").collect()] == ["gold", "public"]
+    session.sql("DROP SCHEMA gold")
     assert [row[0] for row in session.sql("SHOW SCHEMAS").collect()] == ["public"]
-    with pytest.raises(Exception, match="SPARK_UNSUPPORTED"):
-        session.sql("DROP SCHEMA gold CASCADE")
+
+
+def test_default_is_public_unless_a_table_has_that_prefix(
+    session: Any, server: ServerProcess
+) -> None:
+    for name in ("t", '"default.u"'):
+        server.sql(f"CREATE TABLE {name} (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    session.sql("USE questdb.default")
+    assert sorted(tables(session, "default")) == ["default.u", "t"]
+    assert session.table("questdb.`default.u`").columns == ["ts"]
+    for statement in ("SELECT * FROM u", "DROP TABLE u", "ALTER TABLE t RENAME TO default.u"):
+        with pytest.raises(Exception, match=r"NAME_INVALID.*questdb.`default.u`"):
+            session.sql(statement)
+    session.sql("DROP TABLE default.t")
+    assert tables(session, "public") == ["default.u"]
+
+
+def test_foreach_batch_keeps_the_schema_of_its_start(session: Any, tmp_path: Path) -> None:
+    seen = []
+
+    def look(batch: Any, _: int) -> None:
+        catalog = batch.sparkSession.catalog
+        seen.append((catalog.currentCatalog(), catalog.currentDatabase()))
+
+    session.sql("CREATE SCHEMA questdb.bronze")
+    session.sql("USE questdb.bronze")
+    rows = session.readStream.format("rate-micro-batch").option("rowsPerBatch", 1).load()
+    writer = rows.writeStream.foreachBatch(look).trigger(availableNow=True)
+    query = writer.start(checkpointLocation=str(tmp_path))
+    session.sql("USE spark_catalog")
+    session.sql("DROP SCHEMA questdb.bronze")
+    query.awaitTermination()
+    assert seen == [("questdb", "bronze")]
 
 
 def test_a_path_is_read_without_questdb(spark: Any, tmp_path: Path) -> None:

@@ -35,6 +35,7 @@ import org.questdbsf.spark.catalog.CatalogCorrection;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.CatalogTable;
 import org.questdbsf.spark.catalog.ColumnChanges;
+import org.questdbsf.spark.catalog.Namesakes;
 import org.questdbsf.spark.catalog.NewStreamTable;
 import org.questdbsf.spark.catalog.PendingTable;
 import org.questdbsf.spark.catalog.PipelineTables;
@@ -60,7 +61,7 @@ import org.questdbsf.staged.recovery.SwapRecovery;
  * spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog}, with options such as {@code
  * spark.sql.catalog.questdb.addr}. Nothing is cached: each statement asks the server. A schema is a
  * prefix of a table's name: {@code questdb.silver.t} is the table {@code silver.t}, and {@code
- * questdb.t} and {@code questdb.public.t} are the table {@code t}.
+ * questdb.t}, {@code questdb.public.t} and {@code questdb.default.t} are the table {@code t}.
  */
 @Stable
 @SuppressWarnings("deprecation") // every Spark falls back to the methods that take a StructType
@@ -71,6 +72,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   private SparkCache cached;
   private PipelineTables pipeline;
   private Schemas schemas;
+  private Namesakes namesakes;
 
   @Override
   public void initialize(String name, CaseInsensitiveStringMap given) {
@@ -85,6 +87,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     }
     this.pipeline = new PipelineTables(options);
     this.schemas = new Schemas(options);
+    this.namesakes = new Namesakes(name, options);
   }
 
   @Override
@@ -191,8 +194,12 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
             });
   }
 
+  private Optional<String> unambiguous(Identifier table) {
+    return raised(() -> namesakes.inQuestDb(table));
+  }
+
   private Optional<ReadTable> read(Identifier table) {
-    return inQuestDb(table)
+    return unambiguous(table)
         .flatMap(
             stored ->
                 raised(() -> ReadTable.find(options.forRead(stored, Map.of()), SinkException::of)));
@@ -367,7 +374,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
         || SparkSession.active().conf().contains("spark.sql.catalog." + written[0])) {
       throw Schemas.impossible(written);
     }
-    return inQuestDb(Identifier.of(schema, to.name()))
+    return unambiguous(Identifier.of(schema, to.name()))
         .orElseThrow(() -> Schemas.impossible(written));
   }
 
@@ -383,7 +390,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private Optional<TableDescription> find(Identifier table) {
     try {
-      return inQuestDb(table).flatMap(stored -> raised(() -> options.server().describe(stored)));
+      return unambiguous(table).flatMap(stored -> raised(() -> options.server().describe(stored)));
     } catch (RuntimeException e) {
       if (PlanLookup.createsFromQuery()) {
         reportOutage(table, e);
@@ -418,7 +425,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public String[][] listNamespaces() {
-    return new String[][] {{PUBLIC}};
+    return raised(schemas::all).stream().map(one -> new String[] {one}).toArray(String[][]::new);
   }
 
   @Override
@@ -456,18 +463,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public void alterNamespace(String[] namespace, NamespaceChange... changes) {
-    throw onlyPrefix("alter", "It has no properties.");
+    throw SinkException.of(
+        OptionRules.unsupported(
+            "Cannot alter a schema: in QuestDB, it is only a prefix of table names. It has no"
+                + " properties."));
   }
 
   @Override
   public boolean dropNamespace(String[] namespace, boolean cascade) {
-    throw onlyPrefix("drop", "SHOW TABLES lists the tables that have it.");
-  }
-
-  private static RuntimeException onlyPrefix(String verb, String consequence) {
-    return SinkException.of(
-        OptionRules.unsupported(
-            "Cannot %s a schema: in QuestDB, it is only a prefix of table names. %s"
-                .formatted(verb, consequence)));
+    return raised(() -> schemas.drop(name, namespace));
   }
 }

@@ -1,9 +1,12 @@
 package org.questdbsf.spark.catalog;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.questdbsf.error.Escaping;
@@ -36,13 +39,48 @@ public record Schemas(CatalogOptions options) {
             || !tablesIn(schema).isEmpty());
   }
 
-  /** The tables and views of a schema. {@code public} has them all, under their whole names. */
+  /** The tables and views of a schema. {@code public} has those that are in no other. */
   public List<Identifier> tablesIn(String[] schema) {
+    return tables().flatMap(table -> TableNames.inSchema(schema, table).stream()).toList();
+  }
+
+  /** The names of all schemas, each in one spelling. */
+  public List<String> all() {
+    Set<String> names = new TreeSet<>(Comparator.comparing(Names::fold));
+    names.add(TableNames.PUBLIC);
+    tables().flatMap(table -> TableNames.schemaOf(table).stream()).forEach(names::add);
+    for (Created one : CREATED.in(EngineContext.shared())) {
+      if (!one.prefix.isEmpty() && one.equals(key(one.prefix))) {
+        names.add(one.prefix.substring(0, one.prefix.length() - 1));
+      }
+    }
+    return List.copyOf(names);
+  }
+
+  private Stream<String> tables() {
     return options.server().list().stream()
         .filter(table -> !table.equalsIgnoreCase(RecordedTypes.TABLE))
-        .filter(table -> !ReadMark.isName(table) && !Names.isOfAppends(table))
-        .flatMap(table -> TableNames.inSchema(schema, table).stream())
-        .toList();
+        .filter(table -> !ReadMark.isName(table) && !Names.isOfAppends(table));
+  }
+
+  /**
+   * Forgets an empty schema, and returns whether it existed. Never drops a table: QuestDB has no
+   * undo, and other clients may use the same prefix.
+   */
+  public boolean drop(String catalog, String[] schema) {
+    String prefix = TableNames.prefix(schema).orElseThrow(() -> impossible(schema));
+    if (prefix.isEmpty()) {
+      throw OptionRules.unsupported("Cannot drop the schema public, which always exists.");
+    }
+    if (!tablesIn(schema).isEmpty()) {
+      throw OptionRules.unsupported(
+          ("Cannot drop schema '%s', even with CASCADE, because it is not empty. SHOW TABLES IN"
+                  + " %s lists its tables.")
+              .formatted(
+                  Escaping.excerpt(schema[0]),
+                  TableNames.quoted(catalog, Identifier.of(new String[0], schema[0]))));
+    }
+    return CREATED.in(EngineContext.shared()).remove(key(prefix));
   }
 
   /** Lets a schema exist without tables, until the application ends. */

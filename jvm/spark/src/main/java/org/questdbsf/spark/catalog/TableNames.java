@@ -11,7 +11,8 @@ import org.questdbsf.qwp.Names;
 
 /**
  * Converts between Spark's identifiers and QuestDB's table names. A schema is a prefix: {@code
- * silver.trades} in Spark is the table {@code "silver.trades"}. Only {@code public} adds none.
+ * silver.trades} in Spark is the table {@code "silver.trades"}. Only {@code public} adds none, and
+ * {@code default}, as Spark calls its own first schema, is another name for it.
  *
  * <p>If the catalog is Spark's default, Spark asks it for {@code parquet.`sales`} before it reads
  * those files. A relative path looks like any table's name, so a file format is never a schema.
@@ -19,6 +20,8 @@ import org.questdbsf.qwp.Names;
 public final class TableNames {
   /** The schema that adds no prefix, which a name may leave out. */
   public static final String PUBLIC = "public";
+
+  private static final String DEFAULT = "default";
 
   private static final Set<String> FILE_FORMATS =
       Set.of(
@@ -38,12 +41,30 @@ public final class TableNames {
 
   /** What the names of a schema's tables begin with; empty if no table can be in it. */
   public static Optional<String> prefix(String[] schema) {
-    if (schema.length == 0 || (schema.length == 1 && PUBLIC.equalsIgnoreCase(schema[0]))) {
+    if (schema.length == 0
+        || isDefault(schema)
+        || (schema.length == 1 && PUBLIC.equalsIgnoreCase(schema[0]))) {
       return Optional.of("");
     }
     return schema.length > 1 || schema[0].isEmpty() || FILE_FORMATS.contains(Names.fold(schema[0]))
         ? Optional.empty()
         : Optional.of(schema[0] + ".");
+  }
+
+  private static boolean isDefault(String[] schema) {
+    return schema.length == 1 && DEFAULT.equalsIgnoreCase(schema[0]);
+  }
+
+  /** The table that an identifier would name if {@code default} were a prefix like any other. */
+  static Optional<String> namesake(Identifier table) {
+    return isDefault(table.namespace())
+        ? Optional.of(DEFAULT + "." + table.name())
+        : Optional.empty();
+  }
+
+  /** The schema that lists a table; empty for {@code public}. */
+  static Optional<String> schemaOf(String table) {
+    return Stream.of(inSpark(table).get(0).namespace()).findFirst();
   }
 
   /** The table's name in QuestDB; empty if the identifier cannot name one. */
@@ -57,6 +78,7 @@ public final class TableNames {
   /** The table's identifier in a schema; empty if it is not in that schema. */
   static Optional<Identifier> inSchema(String[] schema, String table) {
     return prefix(schema)
+        .filter(prefix -> !prefix.isEmpty() || schemaOf(table).isEmpty())
         .filter(prefix -> Names.fold(table).startsWith(Names.fold(prefix)))
         .map(prefix -> Identifier.of(schema, table.substring(prefix.length())));
   }
@@ -70,6 +92,7 @@ public final class TableNames {
     all.removeIf(name -> !inQuestDb(name).equals(Optional.of(table)));
     all.add(Identifier.of(new String[0], table));
     all.add(Identifier.of(new String[] {PUBLIC}, table));
+    all.add(Identifier.of(new String[] {DEFAULT}, table));
     return all;
   }
 

@@ -73,6 +73,16 @@ public final class Scala {
 
   /** Reads a private field, which may be that of a superclass. */
   static Object field(Object target, String name) throws ReflectiveOperationException {
+    return declared(target, name).get(target);
+  }
+
+  /** Changes a private field. */
+  static void setField(Object target, String name, Object value)
+      throws ReflectiveOperationException {
+    declared(target, name).set(target, value);
+  }
+
+  private static Field declared(Object target, String name) throws NoSuchFieldException {
     Field field =
         Stream.<Class<?>>iterate(target.getClass(), type -> type != null, Class::getSuperclass)
             .flatMap(type -> Stream.of(type.getDeclaredFields()))
@@ -80,7 +90,7 @@ public final class Scala {
             .findFirst()
             .orElseThrow(() -> new NoSuchFieldException(name));
     field.setAccessible(true);
-    return field.get(target);
+    return field;
   }
 
   /** Whether an object has a public method that only some releases or classes have. */

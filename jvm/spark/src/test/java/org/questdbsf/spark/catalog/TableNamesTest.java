@@ -16,7 +16,8 @@ class TableNamesTest {
     "PUBLIC, t, t",
     "public, silver.t, silver.t",
     "Silver, t, Silver.t",
-    "default, t, default.t",
+    "Default, t, t",
+    "public, default.t, default.t",
     "a b, t,",
     "Parquet, sales,",
     "excel, /data/sales,"
@@ -32,6 +33,7 @@ class TableNamesTest {
     "s.t, q.s.t",
     "a.b.c, q.a.`b.c`",
     "csv.t, q.`csv.t`",
+    "default.t, q.`default.t`",
     "public.t, q.`public.t`"
   })
   void eachNameOfATableLeadsBackToIt(String stored, String shown) {
@@ -39,6 +41,13 @@ class TableNamesTest {
     for (Identifier name : TableNames.inSpark(stored)) {
       assertEquals(Optional.of(stored), TableNames.inQuestDb(name));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"t,", "s.t, s", "a.b.c, a", "csv.t,", "public.t,", "default.t,"})
+  void publicListsOnlyTheTablesOfNoOtherSchema(String stored, String schema) {
+    assertEquals(Optional.ofNullable(schema), TableNames.schemaOf(stored));
+    assertEquals(schema == null, TableNames.inSchema(new String[] {"public"}, stored).isPresent());
   }
 
   @Test

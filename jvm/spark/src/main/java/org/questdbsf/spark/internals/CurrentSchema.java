@@ -1,0 +1,83 @@
+package org.questdbsf.spark.internals;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import org.apache.spark.sql.SparkSession;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
+import scala.Option;
+
+/**
+ * Gives a stream the catalog and schema that were current when it started. Spark runs a stream in a
+ * copy of the session, and that copy forgets USE, except for a schema of Spark's own catalog. A
+ * name in {@code foreachBatch} would then mean another table.
+ *
+ * <p>The choice is noted while Spark copies the session, because the job may run another USE right
+ * afterwards. The copy cannot take it until it is complete, so it does when it analyzes its first
+ * plan, which precedes the first call of {@code foreachBatch}. Fields are copied, since Spark's
+ * setter would ask the server whether the schema exists.
+ */
+final class CurrentSchema {
+  private static final String CATALOG = "_currentCatalogName";
+  private static final String SCHEMA = "_currentNamespace";
+  private static final String OUR_CLASS = "org.questdbsf.spark.QuestDbCatalog";
+
+  /** What the fields of Spark's catalog manager hold. Each is empty until a USE sets it. */
+  private record Choice(Option<?> catalog, Option<?> schema) {}
+
+  private static final PerContext<Map<SparkSession, Hook.Use<Choice>>> NOTED =
+      PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
+
+  private CurrentSchema() {}
+
+  /**
+   * Call it while a session is being built. A hook would read that session's settings, which do not
+   * exist yet, so a failure is kept for {@link #restore}.
+   */
+  static void note(SparkSession session) {
+    Map<SparkSession, Hook.Use<Choice>> noted = NOTED.in(EngineContext.shared());
+    try {
+      Option<?> parent = (Option<?>) Scala.field(session, "parentSessionState");
+      if (parent.isDefined()) {
+        Object manager = Scala.call(parent.get(), "catalogManager");
+        Choice choice =
+            new Choice(
+                (Option<?>) Scala.field(manager, CATALOG),
+                (Option<?>) Scala.field(manager, SCHEMA));
+        noted.put(session, () -> choice);
+      }
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      noted.put(
+          session,
+          () -> {
+            throw new ReflectiveOperationException(e);
+          });
+    }
+  }
+
+  /** Applies the noted choice once, if this thread runs a stream. */
+  static void restore(SparkSession session) {
+    Hook.Use<Choice> noted =
+        Streams.current(session) == null ? null : NOTED.in(EngineContext.shared()).remove(session);
+    if (noted != null) {
+      Hook.EXTENSION.attempt(() -> apply(noted.get(), session));
+    }
+  }
+
+  /** Leaves Spark's behavior as it is unless a name could go to QuestDB, or away from it. */
+  private static Void apply(Choice choice, SparkSession session)
+      throws ReflectiveOperationException {
+    if (isOurs(session, session.conf().get("spark.sql.defaultCatalog"))
+        || (choice.catalog.isDefined() && isOurs(session, (String) choice.catalog.get()))) {
+      Object manager = Scala.call(session.sessionState(), "catalogManager");
+      Scala.setField(manager, CATALOG, choice.catalog);
+      Scala.setField(manager, SCHEMA, choice.schema);
+    }
+    return null;
+  }
+
+  private static boolean isOurs(SparkSession session, String catalog) {
+    return OUR_CLASS.equals(SessionSettings.all(session).get("spark.sql.catalog." + catalog));
+  }
+}
