@@ -44,7 +44,7 @@ def test_keywords_open_a_sender(server, table, tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("text", [";", "a;;", ";a", "a;tls_verify=unsafe_off", " a ", "ü=::"])
 def test_a_value_stays_text(text):
-    given = {"password": text, "username": "u", "addr": "h"}
+    given = {"password": text, "username": "u", "addr": "h", "tls": "off"}
     assert keys(**given) == given
 
 
@@ -63,6 +63,7 @@ def test_values_of_pythons_types():
     ("connect_string", "keywords", "code", "named"),
     [
         (None, {"token": SECRET}, "MISSING", "addr"),
+        (None, {"token": SECRET, "addr": "h"}, "MISSING", "tls=off"),
         (None, {"token": SECRET, "pasword": SECRET}, "UNKNOWN_KEY", "did you mean password"),
         (None, {"on_row_error": "dead_letter"}, "UNKNOWN_KEY", "if it has sf_dir and on_error"),
         (None, {f"token={SECRET};addr": "h"}, "UNKNOWN_KEY", "keyword"),

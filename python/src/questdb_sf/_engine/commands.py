@@ -32,17 +32,23 @@ _PADDING = "-Dorg.slf4j.simpleLogger.log.org.questdbsf.admission.ColumnRules=war
 _FAST_START = "-XX:TieredStopAtLevel=1"
 _NOISE = re.compile(r"\s+(at |\.\.\. )|(NOTE: )?Picked up |WARNING: ")
 """Stack frames and the JVM's own notes, whose options may hold a secret."""
+_LOOPBACK = re.compile(r"(?i)(localhost|\[::1]|127(\.\d{1,3}){3})([:/]|$)")
+_CREDENTIAL = re.compile(r"(?i)\s*(pass|password|token)=")
 _CAUSE_LINES = 4
 _JNA_BYTES = 1 << 20
 _MAX_CONNECT_STRING = 1 << 16
 
 
-def connect_string(server: str) -> str:
-    """Turns a server argument (``host:port``, a connect string, or ``-``) into a connect string."""
+def connect_string(server: str, options: Sequence[str] = ()) -> str:
+    """Turns a server argument (``host:port``, a connect string, or ``-``) into a connect string.
+
+    :param options: further settings for that server, as ``key=value``
+    """
     if server != FROM_ENVIRONMENT:
         if re.match(r"[^\[/:]*::|[^;]*addr=", server):
             return server
         address = server.strip().rstrip(";")
+        _refuse_clear_credentials(*address.split(";"), *options)
         scheme = "wss" if address.lower().startswith(("https://", "wss://")) else "ws"
         return f"{scheme}::addr={address};"
     found = os.environ.get(CONNECT_STRING_VARIABLE)
@@ -52,6 +58,17 @@ def connect_string(server: str) -> str:
             f"{CONNECT_STRING_VARIABLE} is not set; put a connect string into it, for example ws::addr=host:9000;",
         )
     return found
+
+
+def _refuse_clear_credentials(address: str, *settings: str) -> None:
+    """The engine would take the scheme that a bare address gets for the user's choice."""
+    is_remote = not all(_LOOPBACK.match(host.strip()) for host in address.split(","))
+    if is_remote and "://" not in address and any(map(_CREDENTIAL.match, settings)):
+        raise ConfigError(
+            ErrorCode.CONFIG_MISSING,
+            "the server's address has no scheme, so the credentials would be sent unencrypted. Put wss::addr= "
+            "before the address. If the server has no TLS and you trust the network, put ws::addr= there.",
+        )
 
 
 def java() -> Path:

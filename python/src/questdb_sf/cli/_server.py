@@ -28,7 +28,7 @@ _SETTINGS = "settings"
 
 def check(options: argparse.Namespace) -> int:
     """Returns 0 if rows can reach their table, 1 if they cannot, 2 if the check could not run."""
-    server = commands.connect_string(options.server)
+    server = commands.connect_string(options.server, options.option or ())
     if options.schema is None:
         if options.option:
             raise _usage("--option requires --schema")

@@ -1,12 +1,15 @@
 package org.questdbsf.config;
 
+import java.util.regex.Pattern;
 import org.questdbsf.config.SenderConfig.DrainOrphans;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.Endpoint;
 
 /** Validation rules that involve several keys or go beyond a range check. */
 final class ConfigRules {
   private static final int MAX_SENDER_ID = 200;
+  private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|::1|127(\\.\\d{1,3}){3}");
 
   private ConfigRules() {}
 
@@ -20,6 +23,7 @@ final class ConfigRules {
     budget(c);
     durability(c);
     timing(c);
+    clearCredentials(c);
   }
 
   private static void authentication(SenderConfig c) {
@@ -85,6 +89,22 @@ final class ConfigRules {
     }
     if (c.isSet(ConnectKey.TLS_ROOTS_PASSWORD) && !c.isSet(ConnectKey.TLS_ROOTS)) {
       throw conflict("tls_roots_password is set without tls_roots; set the trust store too.");
+    }
+  }
+
+  /** A scheme, of the connect string or of an address, sets {@code tls} too. */
+  private static void clearCredentials(SenderConfig c) {
+    if (c.isSet(ConnectKey.TLS) || !(c.isSet(ConnectKey.PASSWORD) || c.isSet(ConnectKey.TOKEN))) {
+      return;
+    }
+    for (Endpoint server : c.endpoints()) {
+      if (!LOOPBACK.matcher(server.host()).matches()) {
+        throw new SfException(
+            ErrorCode.CONFIG_MISSING,
+            ("tls is not set, so the %s would be sent to %s unencrypted. Set tls=on. If the server"
+                    + " has no TLS and you trust the network, set tls=off.")
+                .formatted(c.isSet(ConnectKey.TOKEN) ? "token" : "password", server));
+      }
     }
   }
 

@@ -35,7 +35,11 @@ public enum ConnectKey {
       "Server addresses, as host[:port] or URLs. The default port is 9000. Enclose an"
           + " IPv6 address in brackets. For a reverse proxy, add its path prefix after the"
           + " port."),
-  TLS(bool(), is("off"), "Whether to use TLS. The wss scheme also enables TLS."),
+  TLS(
+      bool(),
+      is("off"),
+      "Whether to use TLS. A scheme, such as wss or ws, also sets it. Required with a password or"
+          + " token, unless all servers have loopback addresses."),
   TLS_VERIFY(
       oneOf("on", "unsafe_off"),
       is("on"),

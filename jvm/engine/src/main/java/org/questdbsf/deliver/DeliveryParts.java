@@ -7,7 +7,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.questdbsf.admission.AdmissionCheck;
-import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SafeMaximum;
@@ -183,7 +182,6 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
    * @throws org.questdbsf.error.SfException when the slot cannot be opened
    */
   protected final Delivery open(AdmissionCheck check) throws InterruptedException {
-    ClearCredentials.warn(config, context.warnOnce());
     SafeMaximum.warn(config, context.warnOnce());
     Slot slot = this.slot != null ? this.slot : openSlot();
     SegmentRing ring = slot == null ? memoryRing() : slot.ring();

@@ -23,10 +23,6 @@ public enum WarningCode {
       "`ignore_warnings` lists a code that this release does not know, or one that cannot be"
           + " ignored.",
       "Correct the code, or remove it from the list."),
-  CREDENTIALS_WITHOUT_TLS(
-      Kind.RISK,
-      "A password or token is sent to another host without TLS.",
-      "Set `tls=on`. See `security.md`."),
   TEMPORARY_DISK(
       Kind.RISK,
       "`sf_dir` or `dead_letter_dir` is on storage that may be emptied or removed, together with"

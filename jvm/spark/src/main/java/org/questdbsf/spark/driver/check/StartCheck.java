@@ -26,7 +26,6 @@ import org.questdbsf.admission.TableCompatibility;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.check.ServerProbe;
-import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
@@ -305,7 +304,6 @@ public final class StartCheck {
     boolean waitsForever = streaming || (enclosing != null && options.commitOn().onDisk());
     config = SenderSettings.of(options, waitsForever, senderId(), TaskSlots.lanes(options));
     if (reach != Reach.NONE) {
-      ClearCredentials.warn(config, EngineContext.shared().warnOnce());
       connect();
     }
     String table = options.text(SfOption.TABLE).orElse(null);
