@@ -25,9 +25,8 @@ public enum WarningCode {
       "Correct the code, or remove it from the list."),
   TEMPORARY_DISK(
       Kind.RISK,
-      "`sf_dir` or `dead_letter_dir` is on storage that may be emptied or removed, together with"
-          + " its rows.",
-      "Use a persistent volume for `sf_dir`, and shared storage for `dead_letter_dir`."),
+      "`sf_dir` is on storage that may be emptied or removed, together with its rows.",
+      "Use a persistent volume for `sf_dir`."),
   SF_DIR_NOT_USED(
       Kind.RISK,
       "The write that creates a table cannot buffer its rows in `sf_dir`, because it may have to be"

@@ -36,11 +36,6 @@ import org.questdbsf.spark.options.SfOptions;
  * persistent.
  */
 public final class DeadLetterCheck {
-  /** What to do about a directory on disks that may be removed. */
-  public static final String DISK_CURE =
-      "Use a shared file system, such as hdfs:// or s3a://; or, if the directory outlives the"
-          + " executors, set dead_letter_dir_is_persistent=on.";
-
   /**
    * The good directories of each running stream, whose foreachBatch starts a write for each
    * micro-batch.
@@ -96,29 +91,31 @@ public final class DeadLetterCheck {
 
   /** Refuses a directory on disks that Spark may remove. */
   static void checkDisk(DeadLetterDir dir, SfOptions options, SparkConf conf) {
-    Optional<String> why = whyDisksGo(conf);
-    if (why.isPresent() && goesWithDisk(dir, options)) {
+    if (!dir.isLocal() || isVouchedFor(dir, options)) {
+      return;
+    }
+    // A standalone worker sends the slots on its disk, but nothing collects dead letters there.
+    boolean isStandalone = conf.get("spark.master", "").startsWith("spark://");
+    String why = whyDisksGo(conf).orElse(isStandalone ? "a standalone cluster" : null);
+    if (why != null) {
       throw OptionRules.conflict(
           ("dead_letter_dir %s with %s is not allowed: the directory is on each executor's local"
-                  + " disk, which Spark may remove along with the only copy of the dead-letter"
-                  + " records. %s")
-              .formatted(dir, why.get(), DISK_CURE));
+                  + " disk, which may be removed along with the only copy of the dead-letter"
+                  + " records. Use a shared file system, such as hdfs:// or s3a://; or, if the"
+                  + " directory outlives the executors, set dead_letter_dir_is_persistent=on.")
+              .formatted(dir, why));
     }
   }
 
-  /** Names the feature that may remove executors along with their disks; empty if there is none. */
+  /** Names what may remove executors along with their disks; empty if nothing does. */
   public static Optional<String> whyDisksGo(SparkConf conf) {
     if (conf.getBoolean("spark.dynamicAllocation.enabled", false)) {
       return Optional.of("dynamic allocation (spark.dynamicAllocation.enabled)");
     }
     String master = conf.get("spark.master", "");
     return Optional.ofNullable(
-        master.startsWith("k8s") ? "Kubernetes" : master.startsWith("yarn") ? "YARN" : null);
-  }
-
-  /** Whether the directory is local, and no option confirms that it outlives the executors. */
-  public static boolean goesWithDisk(DeadLetterDir dir, SfOptions options) {
-    return dir.isLocal() && !isVouchedFor(dir, options);
+            master.startsWith("k8s") ? "Kubernetes" : master.startsWith("yarn") ? "YARN" : null)
+        .or(() -> ManagedPlatform.find(conf, System.getenv()));
   }
 
   private static boolean isVouchedFor(DeadLetterDir dir, SfOptions options) {

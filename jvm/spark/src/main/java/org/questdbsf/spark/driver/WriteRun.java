@@ -181,7 +181,6 @@ public final class WriteRun {
     WriteSpec spec = spec();
     String message = this + ": " + options().commitOn().describe();
     post((driver, write) -> driver.writeChecked(write, spec, message, outageAtStart, kindOfOutage));
-    DiskWarnings.warn(registry, this);
     startWarnings.stream().filter(this::isNews).forEach(warning -> registry.warn(this, warning));
     if (outageAtStart == null) {
       watchTables();

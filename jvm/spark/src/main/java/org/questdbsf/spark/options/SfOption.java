@@ -313,7 +313,7 @@ public enum SfOption {
       "off",
       Where.STORE,
       "Confirm that sf_dir is on persistent storage that outlives executors. Required with"
-          + " Kubernetes, YARN or dynamic allocation."),
+          + " Kubernetes, YARN, a managed platform or dynamic allocation."),
   SENDER_ID(
       ConnectKey.SENDER_ID,
       of(STRING),
@@ -404,7 +404,7 @@ public enum SfOption {
       bool(),
       "off",
       "Confirm that a local dead_letter_dir is on persistent storage that outlives executors."
-          + " Required for a local directory with Kubernetes, YARN or dynamic allocation."),
+          + " Required for a local directory on any cluster or managed platform."),
   MAX_DEAD_LETTER_ROWS(
       ints(1, Integer.MAX_VALUE),
       "10000",

@@ -28,17 +28,27 @@ class DeadLetterCheckTest {
         List.of(
             new SparkConf(false).setMaster("yarn"),
             new SparkConf(false).setMaster("k8s://cluster"),
+            new SparkConf(false).setMaster("spark://master:7077"),
+            new SparkConf(false).setMaster("local").set("spark.databricks.cluster.profile", "one"),
             new SparkConf(false).set("spark.dynamicAllocation.enabled", "true"))) {
       for (String path : List.of("letters", "/sf-letters", "file:///letters", "/sf/../letters")) {
         SfException refused = assertThrows(SfException.class, () -> check(conf, path, store));
         assertEquals(ErrorCode.CONFIG_CONFLICT, refused.code());
         assertTrue(refused.getMessage().contains("dead_letter_dir file:/"), refused.getMessage());
         check(conf, path, "dead_letter_dir_is_persistent", "on");
-        check(new SparkConf(false).setMaster("spark://master:7077"), path);
+        check(new SparkConf(false).setMaster("local[2]"), path);
       }
       check(conf, "/sf/letters", store);
       check(conf, "viewfs://check/shared/letters");
     }
+  }
+
+  @Test
+  void slotsMayStayOnAStandaloneWorkerButNotOnAManagedOne() {
+    SparkConf conf = new SparkConf(false).setMaster("spark://master:7077");
+    assertTrue(DeadLetterCheck.whyDisksGo(conf).isEmpty());
+    conf.set("spark.glue.GLUE_VERSION", "5.0");
+    assertTrue(DeadLetterCheck.whyDisksGo(conf).orElseThrow().contains("AWS Glue"));
   }
 
   @Test

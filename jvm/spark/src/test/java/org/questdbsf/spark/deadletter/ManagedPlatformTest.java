@@ -3,14 +3,12 @@ package org.questdbsf.spark.deadletter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.Map;
-import java.util.Optional;
 import org.apache.spark.SparkConf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ManagedPlatformTest {
   private static String platform(SparkConf conf, Map<String, String> environment) {
-    assertEquals(Optional.empty(), DeadLetterCheck.whyDisksGo(conf), "nothing is refused");
     return ManagedPlatform.find(conf, environment)
         .map(found -> found.substring(0, found.indexOf(" (")))
         .orElse(null);
