@@ -340,10 +340,35 @@ def test_configure_adds_no_second_jar(monkeypatch: pytest.MonkeyPatch, tmp_path:
 def test_configure_spells_secrets_so_that_spark_hides_them(monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("pyspark")
     monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
+    monkeypatch.setattr("questdb_sf.spark._session._jvm_runs", lambda: True)
     options = {"Pass": "a", "connect_string": "ws::addr=h; pass=b;;pass=c;"}
     settings = configure(Builder(), catalog=options, catalog_name="q")._options
     assert settings["spark.sql.catalog.q.password"] == "a"
     assert settings["spark.sql.catalog.q.connect_string"] == "ws::addr=h; password=b;;pass=c;"
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "is_secret"),
+    [
+        ("password", " ü;", True),
+        ("Token", "t", True),
+        ("connect_string", "ws::addr=h;username=u;password=p;", True),
+        ("connect_string", "ws::addr=h;token=${env:TOKEN};", False),
+        ("password", "${file:/secret}", False),
+        ("username", "u", False),
+    ],
+)
+def test_configure_keeps_secrets_out_of_the_arguments_of_a_new_jvm(
+    monkeypatch: pytest.MonkeyPatch, key: str, value: str, is_secret: bool
+) -> None:
+    pytest.importorskip("pyspark")
+    monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
+    monkeypatch.setattr("questdb_sf.spark._session._jvm_runs", lambda: False)
+    monkeypatch.setattr(os, "environ", dict(os.environ))
+    setting = configure(Builder(), catalog={key: value})._options[f"spark.sql.catalog.questdb.{key}"]
+    if is_secret:
+        setting = bytes.fromhex(os.environ[setting.removeprefix("(in ").removesuffix(")")]).decode()
+    assert setting == value
 
 
 def test_configure_registers_a_catalog(monkeypatch: pytest.MonkeyPatch) -> None:

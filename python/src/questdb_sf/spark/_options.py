@@ -305,6 +305,16 @@ def without_pass(name: str, text: str) -> tuple[str, str]:
     return "password" if name.lower() == "pass" else name, text
 
 
+def has_literal_secret(name: str, text: str) -> bool:
+    """Whether an option is a secret that is not a reference, or a connect string with one."""
+    option = _by_alias().get(name.lower())
+    if option is None or not _is_literal_secret(option["key"], text):
+        return False
+    if option["key"] == "connect_string" and "::" in text:
+        return any(has_literal_secret(*pair) for pair in _connect_string_options(text).items())
+    return True
+
+
 def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None:
     """The JVM alone checks the scope of ``lenient`` options: a pasted string may have keys without effect."""
     if given.get("connect_string", "").startswith(_REFERENCES):

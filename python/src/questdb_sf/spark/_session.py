@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import secrets
 import shlex
 import shutil
 import warnings
@@ -18,7 +19,7 @@ from questdb_sf._engine.jar import MIN_JAVA, mismatch, packaged
 from questdb_sf.errors import ErrorCode, SetupError, UseError
 from questdb_sf.spark import _jars
 from questdb_sf.spark._failures import shorten_errors
-from questdb_sf.spark._options import without_pass
+from questdb_sf.spark._options import has_literal_secret, without_pass
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -88,7 +89,8 @@ def configure(
         counters every few seconds, and Spark's metrics system has the counters. If ``spark.metrics.namespace`` is not
         set, it becomes ``spark``, so that metric names survive a restart
     :param catalog: options such as ``{"addr": "localhost:9000"}``. If given, QuestDB's tables are in Spark SQL as
-        ``questdb.TABLE``, and every read and write of them has these options
+        ``questdb.TABLE``, and every read and write of them has these options. Secrets among them reach the JVM in
+        its environment, not in its arguments
     :param catalog_name: the catalog's name in SQL. Call ``configure`` again with another for a second server
     :param real_time: whether to let queries in Real-Time Mode (Spark 4.1 and later) use the sink. It turns off Spark's
         check of sinks and operators in that mode, and its asynchronous progress tracking, and warns of that
@@ -129,9 +131,27 @@ def configure(
         for key, value in catalog.items():
             if value is not None:
                 name, text = without_pass(key, str(value))
+                if has_literal_secret(name, text) and not _jvm_runs():
+                    text = _in_environment(text)
                 # With both spellings given, the JVM reports whether they conflict.
                 builder.config(f"{prefix}.{key if catalog.get(name) else name}", text)
     return builder
+
+
+def _in_environment(secret: str) -> str:
+    """Returns the setting by which the catalog finds the secret, because settings become the JVM's arguments.
+
+    ``${env:NAME}`` would not do: each executor resolves that itself. Hex digits pass through any locale.
+    """
+    variable = f"QUESTDB_SF_SECRET_{secrets.token_hex(8).upper()}"
+    os.environ[variable] = secret.encode(errors="replace").hex()
+    return f"(in {variable})"
+
+
+def _jvm_runs() -> bool:
+    from pyspark import SparkContext
+
+    return SparkContext._gateway is not None or "PYSPARK_GATEWAY_PORT" in os.environ
 
 
 def _add_jar(builder: SparkSession.Builder, source: str, *, loaded: bool) -> None:
@@ -252,7 +272,7 @@ def _check_jvm(plugin: bool) -> bool:
     """
     from pyspark import SparkContext
 
-    if SparkContext._gateway is None and "PYSPARK_GATEWAY_PORT" not in os.environ:
+    if not _jvm_runs():
         _check_java()
         return True
     SparkContext._ensure_initialized()

@@ -43,6 +43,9 @@ public final class CatalogCorrection {
   /** Adds to the refusal of a catalog's settings the calls that correct them. */
   public static SfException ofSettings(
       SfException refusal, String catalog, Map<String, String> given) {
+    if (refusal.code() == ErrorCode.SECRET_UNRESOLVED) {
+      return refusal; // the settings are not at fault
+    }
     Map<String, String> own = CatalogOptions.ownAmong(given);
     OptionDraft draft = new OptionDraft(own, OptionDraft.Use.READ);
     draft.check(draft::requireAddr);

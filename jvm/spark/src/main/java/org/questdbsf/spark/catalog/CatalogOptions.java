@@ -79,6 +79,7 @@ public final class CatalogOptions {
     Map<String, String> own = lowerCase(settings);
     own.remove("defaultdatabase"); // Spark's
     own.values().removeIf(Redaction.OF_A_SESSION::equals); // another session's
+    own.replaceAll((key, value) -> HandedSecrets.resolve(key, value, System::getenv));
     return own;
   }
 
