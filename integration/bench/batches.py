@@ -30,7 +30,9 @@ def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str, **mo
 
 with_defaults, with_java = partial(_save, "questdb-sf"), partial(_save, JAVA_CLIENT)
 with_sink = partial(with_defaults, atomic="off")
-"""Tasks write directly, as those of the other clients do. The server that only acknowledges allows nothing else."""
+"""Tasks write directly, as those of the other clients do."""
+without_sql = partial(with_sink, sql_path="off")
+"""For the server that only acknowledges."""
 
 
 def with_released(frame: Any, symbols: list[str], addr: str, table: str) -> None:
@@ -114,7 +116,7 @@ def _to_ack_server(
         f"{case}_vs_java": partial(acknowledged, rig, "java", with_java, frame, data),
         f"{case}_vs_released": partial(acknowledged, rig, "released", with_released, frame, data),
     }
-    sink = partial(acknowledged, rig, "sink", with_sink, frame, data)
+    sink = partial(acknowledged, rig, "sink", without_sql, frame, data)
     return _compare(rig, sink, others, keys, new_jvm=case == "batch")
 
 
@@ -162,9 +164,9 @@ def messages(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """The same rows as JSON, which the sink or a bare ``from_json`` parses."""
     data = rig.trades(rig.effort.rows // 4)
     frame, schema, parsed = _as_messages(rig, data, "messages")
-    parsing = partial(with_sink, json_column="value", json_schema=schema)
+    parsing = partial(without_sql, json_column="value", json_schema=schema)
     sink = partial(acknowledged, rig, "sink", parsing, frame, data)
-    other = partial(acknowledged, rig, "from_json", with_sink, parsed, data)
+    other = partial(acknowledged, rig, "from_json", without_sql, parsed, data)
     return _compare(rig, sink, {"json_vs_from_json": other}, keys, new_jvm=False)
 
 
@@ -177,10 +179,10 @@ def arrays(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     lists.selectExpr("binary(to_json(struct(data))) AS value").write.parquet(directory)
     frame, schema = rig.spark.read.parquet(directory), typed.schema.simpleString()
     rows = f"explode(from_json(string(value), 'data array<{schema}>').data) AS m"
-    parsing = partial(with_sink, json_column="value", json_schema=schema, json_rows="data")
+    parsing = partial(without_sql, json_column="value", json_schema=schema, json_rows="data")
     sink = partial(acknowledged, rig, "sink", parsing, frame, data)
     exploded = frame.selectExpr(rows).select("m.*")
-    other = partial(acknowledged, rig, "explode", with_sink, exploded, data)
+    other = partial(acknowledged, rig, "explode", without_sql, exploded, data)
     return _compare(rig, sink, {"json_rows_vs_explode": other}, keys, new_jvm=False)
 
 

@@ -84,7 +84,7 @@ def arrow(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     data = source.trades(rig.effort.rows)
     conf = f"ws::addr={rig.ack_server.addr};"
     with (
-        Sender(f"{conf}sf_dir={rig.work / 'sender'};") as sender,
+        Sender(f"{conf}sql_path=off;sf_dir={rig.work / 'sender'};") as sender,
         questdb.QuestDB.from_conf(f"{conf}query_pool_min=0;") as client,
     ):
 
@@ -109,7 +109,7 @@ def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     data = _single_rows(rig.effort.rows // 40)
     conf = f"ws::addr={rig.ack_server.addr};"
     write = partial(_write_rows, data)
-    with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
+    with Sender(conf, sql_path="off") as sender, questdb.Sender.from_conf(conf) as released:
         ours, theirs = partial(write, sender, _drain), partial(write, released, _drain_released)
         return _race(rig, "row_vs_released", len(data), sender=ours, released=theirs)
 
@@ -152,7 +152,7 @@ def varying_rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         (at, symbols, {chance.choice(names[name]): value for name, value in columns.items()})
         for at, symbols, columns in fixed
     ]
-    with Sender(f"ws::addr={rig.ack_server.addr};") as sender:
+    with Sender(f"ws::addr={rig.ack_server.addr};sql_path=off;") as sender:
 
         def write(data: list[Any], table: str) -> None:
             for at, symbols, columns in data:

@@ -89,9 +89,9 @@ def _source(rig: Rig, name: str, share: int = 1) -> Source:
     return Source.of(SHAPES[name].table(rows), rig.work / rig.unique(name))
 
 
-def _writers() -> dict[str, batches.Write]:
+def _writers(sink: batches.Write = batches.with_sink) -> dict[str, batches.Write]:
     java = {"java": batches.with_java} if os.environ.get(CLIENT_JAR) else {}
-    return {"sink": batches.with_sink, "released": batches.with_released, **java}
+    return {"sink": sink, "released": batches.with_released, **java}
 
 
 def race(
@@ -120,7 +120,7 @@ def sending(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         frame = rig.spark.read.parquet(str(data.directory))
         contenders: dict[str, Contender] = {
             who: partial(batches.acknowledged, rig, who, write, frame, data)
-            for who, write in _writers().items()
+            for who, write in _writers(batches.without_sql).items()
         }
         contenders["floor"] = partial(batches.floor, rig, frame, data.rows)
         rivals = [key.partition("_vs_")[2] for key in wanted]

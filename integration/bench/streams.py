@@ -92,7 +92,8 @@ def _store_against_ack(rig: Rig, symbols: int) -> Comparison:
     contenders = {}
     for mode, options in (("store", {"sf_dir": str(rig.work / "slots")}), ("ack", _DIRECT)):
         table = rig.unique(mode)
-        stream = _sink(rig, data, rig.ack_server.addr, table, commit_on=mode, **options)
+        addr = rig.ack_server.addr
+        stream = _sink(rig, data, addr, table, commit_on=mode, sql_path="off", **options)
         contenders[mode] = partial(_delivered, rig, stream, table, data)
     # The two differ by less than one round differs from the next.
     samples = interleave(contenders, rig.effort.warm_up, 3 * rig.effort.rounds)

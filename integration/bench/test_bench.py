@@ -22,7 +22,7 @@ def test_the_server_counts_the_rows_of_both_clients_behind_long_dictionaries(
     with ack_server() as server:
         conf = f"ws::addr={server.addr};"
         with (
-            Sender(conf) as sender,
+            Sender(conf, sql_path="off") as sender,
             questdb.QuestDB.from_conf(f"{conf}query_pool_min=0;") as client,
         ):
             sender.write(data, table="ours", timestamp="ts", symbols=source.SYMBOLS)

@@ -31,9 +31,11 @@ def arrow(**columns: Any) -> Write:
     return write
 
 
-def refused(server: ServerProcess, write: Write, table: str, code=ErrorCode.TABLE_MISMATCH) -> str:
+def refused(
+    server: ServerProcess, write: Write, table: str, code=ErrorCode.TABLE_MISMATCH, **keys: str
+) -> str:
     """Returns the sender's error and asserts that nothing was sent and that the sender goes on."""
-    sender = open_sender(server, close_flush_timeout_millis=0)
+    sender = open_sender(server, close_flush_timeout_millis=0, **keys)
     try:
         with pytest.raises(QuestDBSfError) as error:
             write(sender, table)
@@ -68,15 +70,13 @@ def test_a_column_called_timestamp_needs_a_table(
     server.assert_count(table, 1)
 
 
-@pytest.mark.scripted
 @WAYS
 def test_without_sql_it_is_refused_too(
     server: ServerProcess, way: str, make: Callable[..., Write]
 ) -> None:
-    server.script(http_status=403)  # a 404 from a server that has worked is an outage
-    said = refused(server, make(timestamp=1), "live_no_sql")
+    said = refused(server, make(timestamp=1), "live_no_sql", sql_path="off")
     assert "'timestamp'" in said
-    with open_sender(server) as sender:
+    with open_sender(server, sql_path="off") as sender:
         make(x=1)(sender, "live_no_sql")
         assert sender.drain(DRAIN_SECONDS)
 

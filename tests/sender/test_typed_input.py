@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from questdb_sf._engine import commands
+from questdb_sf.errors import ConfigError
 from tests.harness.ports import free_port
 from tests.unit.slot_tools import answer
 
@@ -68,6 +69,14 @@ def test_names_paths_and_values_survive_the_locale(server, table, tmp_path, loca
 )
 def test_a_server_argument_becomes_a_connect_string(typed, meant):
     assert commands.connect_string(typed) == meant
+
+
+def test_credentials_for_a_bare_address_of_another_host_need_a_scheme():
+    for server, options in (("h:9000;token=t", []), ("localhost,h", ["password=p"])):
+        with pytest.raises(ConfigError, match="put ws::addr= there"):
+            commands.connect_string(server, options)
+        assert commands.connect_string(f"ws::addr={server}", options) == f"ws::addr={server}"
+    assert commands.connect_string("[::1]:9000", ["token=t"]) == "ws::addr=[::1]:9000;"
 
 
 @pytest.mark.nightly

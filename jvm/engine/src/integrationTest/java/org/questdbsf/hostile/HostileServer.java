@@ -44,6 +44,8 @@ final class HostileServer implements AutoCloseable {
       Conversation conversation = new Conversation(this, peer, request);
       if (!healed) {
         (sql ? mode.sql() : mode.connection()).serve(conversation);
+      } else if (sql && acknowledged().isEmpty()) {
+        SqlModes.listNoTable(conversation); // SQL that has never answered would end the sender
       } else if (sql) {
         conversation.http("403 Forbidden\r\nConnection: close", "no"); // a later 404 is an outage
       } else {

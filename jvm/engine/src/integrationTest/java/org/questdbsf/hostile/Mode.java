@@ -11,7 +11,7 @@ import org.questdbsf.error.ErrorCode;
  * @param end the expected outcome
  * @param error the expected error if the outcome is {@link End#TERMINAL}
  * @param connection handles each QWP connection
- * @param sql handles each SQL request
+ * @param sql handles each SQL request; null if the sender runs no SQL
  */
 record Mode(String name, End end, ErrorCode error, Script connection, Script sql) {
   /** How the sender has to answer. */
@@ -33,19 +33,19 @@ record Mode(String name, End end, ErrorCode error, Script connection, Script sql
   }
 
   static Mode again(String name, Script connection) {
-    return new Mode(name, End.AGAIN, null, connection, Conversation::refuseSql);
+    return new Mode(name, End.AGAIN, null, connection, null);
   }
 
   static Mode waits(String name, Script connection) {
-    return new Mode(name, End.WAITS, null, connection, Conversation::refuseSql);
+    return new Mode(name, End.WAITS, null, connection, null);
   }
 
   static Mode taken(String name, Script connection) {
-    return new Mode(name, End.TAKEN, null, connection, Conversation::refuseSql);
+    return new Mode(name, End.TAKEN, null, connection, null);
   }
 
   static Mode terminal(String name, ErrorCode error, Script connection) {
-    return new Mode(name, End.TERMINAL, error, connection, Conversation::refuseSql);
+    return new Mode(name, End.TERMINAL, error, connection, null);
   }
 
   Mode withSql(Script script) {

@@ -1,11 +1,12 @@
 package org.questdbsf.hostile;
 
-import static org.questdbsf.hostile.Mode.taken;
+import static org.questdbsf.hostile.Mode.terminal;
 import static org.questdbsf.hostile.Mode.waits;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.questdbsf.error.ErrorCode;
 
 /** Modes that serve QWP correctly but misbehave on SQL. */
 final class SqlModes {
@@ -30,11 +31,11 @@ final class SqlModes {
         sql("a body without an end", SqlModes::endlessBody),
         sql("headers without an end", SqlModes::endlessHeaders),
         noSql("403", peer -> peer.http("403 Forbidden", "no")),
-        taken("SQL: 404", Conversation::behave));
+        noSql("404", Conversation::refuseSql));
   }
 
   private static Mode noSql(String what, Mode.Script script) {
-    return taken("SQL: " + what, Conversation::behave).withSql(script);
+    return terminal("SQL: " + what, ErrorCode.CONFIG_MISSING, Conversation::behave).withSql(script);
   }
 
   private static Mode sql(String what, Mode.Script script) {
@@ -58,10 +59,14 @@ final class SqlModes {
   /** Knows no table at first, so that it is made by the frames; never answers afterwards. */
   static void hangOnceKnown(Conversation peer) throws IOException {
     if (peer.isFirstRequest()) {
-      peer.http("200 OK\r\nConnection: close", rows(""));
+      listNoTable(peer);
     } else {
       hang(peer);
     }
+  }
+
+  static void listNoTable(Conversation peer) throws IOException {
+    peer.http("200 OK\r\nConnection: close", rows(""));
   }
 
   private static void cut(Conversation peer) throws IOException {

@@ -108,7 +108,8 @@ final class Trial {
             + ";sf_max_segment_bytes=64k;sf_max_total_bytes=4m;auth_timeout_ms=500;"
             + "ack_timeout_millis=600;reconnect_initial_backoff_millis=1;"
             + "reconnect_max_backoff_millis=20;max_frame_rejections=3;"
-            + "poison_min_escalation_window_millis=0;close_flush_timeout_millis=0;";
+            + "poison_min_escalation_window_millis=0;close_flush_timeout_millis=0;"
+            + (mode.sql() == null ? "sql_path=off;" : "");
     return Sender.builder(SenderConfig.parse(config))
         .errorHandler(error -> {})
         .deadLetters(this::keep)

@@ -44,10 +44,10 @@ import org.slf4j.Logger;
  * stay valid until the connection or the table changes. {@link ConnectionTables} notices such
  * changes, and {@link DedupKeyRepair} repairs a table that the server has recreated.
  *
- * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If there is
- * {@linkplain SqlFailure#isNoSql no SQL}, one warning is logged and rows are sent unchecked, unless
- * a requested guarantee depends on the check, or the rows would spoil a table that the server
- * creates. A table that SQL cannot read is an error: rows sent to it are lost.
+ * <p>Columns that the rows carry and the table lacks are legal: the server adds them. SQL that is
+ * {@linkplain SqlFailure#isBlocked blocked} is an error. If it is off or withdrawn, one warning is
+ * logged and rows are sent unchecked, unless a requested guarantee depends on the check, or the
+ * rows would spoil a table that the server creates. A table that SQL cannot read is an error: rows sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = EscapingLogger.of(TableCheck.class);
@@ -533,6 +533,14 @@ public final class TableCheck implements AdmissionCheck {
                   + " on_missing_table, require_dedup and update_keys, which need it")
               .formatted(e.describe(), sql.path(), e.advice());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
+    }
+    if (e.isBlocked()) {
+      String problem =
+          ("cannot be checked through SQL: %s (path: %s); %s. To write without checks, set"
+                  + " sql_path=off. The server can then round values and discard rows, and a retry"
+                  + " can create duplicates")
+              .formatted(e.describe(), sql.path(), e.advice());
+      throw AdmissionDenied.of(true, ErrorCode.CONFIG_MISSING, endpoint, spec.table(), problem, e);
     }
   }
 

@@ -183,10 +183,13 @@ public final class ServerCheck {
       if (failure.isStatementError()) {
         builds.put(endpoint, "");
       }
-      report.warning(
-          about,
-          failure.getMessage() + ". Version and tables cannot be checked",
-          failure.isNoSql() ? failure.advice() : "");
+      String problem = failure.getMessage() + ". Version and tables cannot be checked";
+      if (failure.isBlocked()) {
+        report.error(
+            about, problem, failure.advice() + ", or set sql_path=off to write without checks");
+      } else {
+        report.warning(about, problem, failure.isNoSql() ? failure.advice() : "");
+      }
       return false;
     }
   }

@@ -101,7 +101,7 @@ public enum ConnectKey {
       "Path of the server's HTTP endpoint for SQL, after any prefix in addr. If /exec"
           + " returns 404, the connector uses /api/v1/sql/execute. off: run no SQL, which"
           + " disables all table checks. The server can then silently round values and"
-          + " discard rows."),
+          + " discard rows. Required for a write if SQL is blocked."),
   RECORD_TYPES(
       bool(),
       is("on"),

@@ -120,6 +120,9 @@ public final class RowReplay implements AutoCloseable {
       try {
         check.admitAsOfRun(endpoint, true); // letters may be old
       } catch (AdmissionDenied denied) {
+        if (denied.error().getCause() instanceof SqlFailure e && e.isBlocked()) {
+          continue; // its advice, sql_path=off, does not help a replay
+        }
         error = denied.error();
         if (error.code() == ErrorCode.TABLE_MISSING) {
           throw new SfException(error.code(), "table " + name + " does not exist; create it");

@@ -70,7 +70,7 @@ class ConfiguredServersTest extends WithTestServer {
       })
   void theAnswerOfAGatewayMeansNoSql(int status, String body) throws Exception {
     gateway.answer("tables()", new Answer(status, body));
-    assertTrue(admit(any, "").facts(table).isEmpty());
+    assertEquals(ErrorCode.CONFIG_MISSING, denial().error().code());
     TableSpec strict = TableSpec.builder(table).mustExist(true).build();
     AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> admit(strict, ""));
     assertTrue(e.terminal());

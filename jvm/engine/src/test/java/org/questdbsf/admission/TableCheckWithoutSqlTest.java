@@ -17,7 +17,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.config.SenderConfig;
@@ -73,21 +72,28 @@ class TableCheckWithoutSqlTest {
   }
 
   private TableCheck check(TableSpec spec) {
-    TableCheck check =
-        new TableCheck(
-            new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings(), context));
+    return check(spec, "/exec");
+  }
+
+  private TableCheck check(TableSpec spec, String sqlPath) {
+    SenderConfig config = SenderConfig.parse("ws::addr=" + endpoint + ";sql_path=" + sqlPath);
+    TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings(), context));
     check.require(spec);
     return check;
   }
 
   @ParameterizedTest
   @ValueSource(ints = {200, 204, 302, 400, 401, 403, 404, 405, 426})
-  void goesOnUncheckedUnlessSomethingWasAskedFor(int code) throws Exception {
+  void blockedSqlIsRejectedUnlessItIsOff(int code) throws Exception {
     status = code;
-    TableCheck plain = check(TableSpec.builder("t").build());
+    TableSpec any = TableSpec.builder("t").build();
+    AdmissionDenied blocked = assertThrows(AdmissionDenied.class, () -> check(any).admit(endpoint));
+    assertTrue(blocked.terminal());
+    assertEquals(ErrorCode.CONFIG_MISSING, blocked.error().code());
+    assertNames(blocked.getMessage(), "HTTP " + code, "sql_path=off");
+    assertTrue(requests.get() <= 4, "it asks at both paths, with and without the columns at most");
+    TableCheck plain = check(any, "off");
     plain.admit(endpoint);
-    plain.admit(endpoint);
-    assertTrue(requests.get() <= 4, "each check asks with and without the columns at most");
     assertTrue(plain.facts("t").isEmpty());
     assertEquals(RetentionFloor.NONE, plain.retentionFloor("t").micros(0));
 
@@ -140,9 +146,8 @@ class TableCheckWithoutSqlTest {
 
   /** Where the table is not there the server would make it, with two columns of that name. */
   @ParameterizedTest
-  @CsvSource({"404, timestamp", "403, TimeStamp"})
-  void theNameOfTheServersTimestampIsRefused(int code, String name) throws Exception {
-    status = code;
+  @ValueSource(strings = {"timestamp", "TimeStamp"})
+  void theNameOfTheServersTimestampIsRefused(String name) throws Exception {
     TableSpec.Builder spec = TableSpec.builder("t").column(name, QwpType.VARCHAR);
     for (OnMissingTable missing : List.of(OnMissingTable.FAIL, OnMissingTable.BY_SERVER)) {
       TableSpec asked = spec.onMissing(missing).build();
@@ -150,7 +155,7 @@ class TableCheckWithoutSqlTest {
           assertThrows(
               AdmissionDenied.class,
               () -> {
-                TableCheck check = check(asked);
+                TableCheck check = check(asked, "off");
                 check.admit(endpoint);
                 TableCompatibility.verifyRows(endpoint, asked, check.facts("t").orElse(null));
               });
@@ -160,18 +165,18 @@ class TableCheckWithoutSqlTest {
         assertTrue(e.getMessage().contains(part), e.getMessage());
       }
     }
-    check(TableSpec.builder("t").column("time_stamp", QwpType.LONG).build()).admit(endpoint);
-    check(TableSpec.builder("t").designated("timestamp", QwpType.TIMESTAMP).build())
+    check(TableSpec.builder("t").column("time_stamp", QwpType.LONG).build(), "off")
+        .admit(endpoint);
+    check(TableSpec.builder("t").designated("timestamp", QwpType.TIMESTAMP).build(), "off")
         .admit(endpoint);
   }
 
   @Test
   void uncheckedTablesAreLoggedOncePerServer() throws Exception {
-    status = 404;
     String said =
         Logs.of(
             () -> {
-              TableCheck check = check(TableSpec.builder("first").build());
+              TableCheck check = check(TableSpec.builder("first").build(), "off");
               check.admit(endpoint);
               check.require(TableSpec.builder("second").build());
               check.admit(endpoint);

@@ -87,7 +87,7 @@ class ConnectingTest {
   @Test
   void asyncTakesRowsBeforeThereIsAServer() throws Exception {
     String address = nobody();
-    try (Sender sender = Senders.builder(address, "").build()) {
+    try (Sender sender = Senders.builder(address, "sql_path=off;").build()) {
       Senders.publish(sender, "t", 0, 5);
       assertTrueEventually(
           () ->

@@ -269,6 +269,23 @@ class PlainTablesTest extends WithTestServer {
     database.assertComplete("t", 1);
   }
 
+  @Test
+  void rowsThatMeetBlockedSqlStayInTheirSlotUntilSqlIsOff(@TempDir Path slots) throws Exception {
+    Database database = new Database();
+    String keys = "sf_dir=" + slots + ";sf_min_free_bytes=0;close_flush_timeout_millis=0;";
+    try (ScriptServer noSql = new ScriptServer(database.acceptAll())) {
+      try (Sender sender = Senders.open(noSql, keys + "sql_path=/exec;")) {
+        Senders.publish(sender, "t", 0, 3);
+        refused(ErrorCode.CONFIG_MISSING, () -> sender.drain(30_000), "'t'", "sql_path=off");
+        assertEquals(0, sender.counters().framesSent());
+      }
+      try (Sender sender = Senders.open(noSql, keys + "sql_path=off;")) {
+        assertTrue(sender.drain(30_000));
+      }
+    }
+    database.assertComplete("t", 3);
+  }
+
   private TableSpec.Builder keyed() {
     return TableSpec.builder(table)
         .designated("ts", QwpType.TIMESTAMP)
@@ -291,7 +308,8 @@ class PlainTablesTest extends WithTestServer {
   @Test
   void aTableThatCannotBeCreatedIsNotLeftToTheServer() throws Exception {
     try (ScriptServer noSql = new ScriptServer(new Database().acceptAll());
-        Sender sender = Senders.builder(noSql.address(), "initial_connect_retry=on;").build()) {
+        Sender sender = 
+            Senders.builder(noSql.address(), "initial_connect_retry=on;sql_path=/exec;").build()) {
       refused(ErrorCode.TABLE_MISMATCH, () -> sender.createTable(keyed()), "/exec");
     }
     try (Sender sender = Senders.builder(here(), "").admission(AdmissionCheck.ADMIT_ALL).build()) {

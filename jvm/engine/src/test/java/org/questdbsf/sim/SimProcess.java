@@ -147,7 +147,7 @@ final class SimProcess implements Clock, SqlOverHttp.Transport {
     if (world.isDown(host)) {
       return SqlFailures.unanswered("connection refused");
     } else if (!world.history.sql()) {
-      return SqlFailures.denied(404, false);
+      return SqlFailures.denied(0, false); // as with sql_path=off
     } else if (world.isLoginExpired()) {
       return SqlFailures.denied(401, served.contains(host));
     }

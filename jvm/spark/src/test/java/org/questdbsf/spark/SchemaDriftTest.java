@@ -148,18 +148,27 @@ class SchemaDriftTest {
     assertTrue(query.awaitTermination(Await.MILLIS));
   }
 
+  @Test
+  void blockedSqlRejectsAWriteUntilItIsOff() {
+    create(table, "LONG");
+    SERVER.script().httpStatus(403);
+    // A path that has served this process would count as withdrawn.
+    var write = TestSpark.batch(rows("id as x"), SERVER.port(), table).option("sql_path", "/own");
+    SfException error = Errors.within(assertThrows(Exception.class, write::save));
+    assertEquals(ErrorCode.CONFIG_MISSING, error.code(), error.getMessage());
+    Errors.says(error.getMessage(), "'" + table + "'", "HTTP 403", "sql_path=off");
+    write.option("sql_path", "off").save();
+    assertEquals(3, TestSpark.count(table));
+  }
+
   /** A server that makes the table itself calls its designated timestamp so, and has two then. */
   @Test
   void aColumnCalledTimestampNeedsATableOfOurs() {
     Dataset<Row> rows = rows("id as x", "concat('at ', id) as Timestamp");
-    SERVER.script().httpStatus(403); // a 404 from a server that has worked is an outage
-    try {
-      SfException error = refused(rows, table);
-      assertEquals(ErrorCode.TABLE_MISMATCH, error.code(), error.getMessage());
-      Errors.says(error.getMessage(), "'" + table + "'", "'Timestamp'", "cannot be checked");
-    } finally {
-      SERVER.script().reset();
-    }
+    var unchecked = TestSpark.batch(rows, SERVER.port(), table).option("sql_path", "off");
+    SfException error = Errors.within(assertThrows(Exception.class, unchecked::save));
+    assertEquals(ErrorCode.TABLE_MISMATCH, error.code(), error.getMessage());
+    Errors.says(error.getMessage(), "'" + table + "'", "'Timestamp'", "cannot be checked");
     TestSpark.batch(rows, SERVER.port(), table).option("create_table", "on").save();
     SERVER.awaitRows(table, 3);
     assertEquals(

@@ -217,6 +217,11 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
     return isNoSql() && afterSuccess;
   }
 
+  /** Whether SQL has never served this login, although {@code sql_path} is not {@code off}. */
+  public boolean isBlocked() {
+    return isNoSql() && !afterSuccess && httpStatus != 0;
+  }
+
   /** Whether the server does not accept the secret. Many such attempts may lock an account. */
   public boolean isRefusedLogin() {
     return httpStatus == UNAUTHORIZED;

@@ -126,7 +126,8 @@ class LanePoolTest {
   void theQueriesOfAnExecutorTakeTurnsWithinItsShare() throws Exception {
     try (ScriptServer server = new ScriptServer((session, number, message) -> session.ok(number))) {
       for (String query : List.of("one", "two", "three")) {
-        LaneSettings settings = Planned.stream(query, "addr", server.address(), "table", query);
+        LaneSettings settings =
+            Planned.stream(query, "addr", server.address(), "table", query, "sql_path", "off");
         executor.pools.limitConnections(settings, new ConnectionBudget(5, 2));
         Loan loan = executor.borrow(settings).publishRow(query);
         executor.awaitInTime("an acknowledgement", loan.lane()::drained);
