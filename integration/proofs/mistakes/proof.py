@@ -14,7 +14,7 @@ import re
 import time
 import traceback
 from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -24,6 +24,7 @@ from integration.proofs.mistakes.bench import Bench, bench
 from integration.proofs.mistakes.cures import ALL, CURES
 from integration.proofs.mistakes.follow import follow
 from integration.proofs.mistakes.job import ZONE
+from integration.proofs.mistakes.names_and_risks import ALONE, RISKS
 from integration.proofs.runner import Run
 from tests.harness.reports import say
 from tests.harness.spark import end_writes, fast_settings, feed
@@ -291,13 +292,23 @@ def _follow_cures(run: Run, spark: Any) -> None:
         (name, "streams"): partial(stories.tell, story, *place, log)
         for name, story in streams.ALL.items()
     }
+    for context, group in (("batch", RISKS), ("alone", ALONE)):
+        trials |= {
+            (name, context): partial(stories.tell, story, *place, log)
+            for name, story in group.items()
+        }
     chosen = [key for key in trials if re.search(run.options.only, ", ".join(key))]
     failed = set()
     # A job waits for much of its time. Without an active session, toTable does not find its catalog.
     activate = partial(spark._jvm.SparkSession.setActiveSession, spark._jsparkSession)
     pool = ThreadPoolExecutor(3, initializer=activate)
     run.callback(pool.shutdown, cancel_futures=True)
-    for (name, context), trial in [(key, pool.submit(trials[key])) for key in chosen]:
+    started = {}
+    for key in sorted(chosen, key=lambda key: key[1] != "alone"):
+        started[key] = pool.submit(trials[key])
+        if key[1] == "alone":
+            wait([started[key]])
+    for (name, context), trial in started.items():
         error = trial.exception() or advice.unseen(name, trial.result())
         say(f"{name}, {context}: {'ok' if error is None else f'FAILED: {error}'}")
         if error is not None:
