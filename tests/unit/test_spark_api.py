@@ -366,7 +366,9 @@ def test_configure_keeps_secrets_out_of_the_arguments_of_a_new_jvm(
     monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
     monkeypatch.setattr("questdb_sf.spark._session._jvm_runs", lambda: False)
     monkeypatch.setattr(os, "environ", dict(os.environ))
-    setting = configure(Builder(), catalog={key: value})._options[f"spark.sql.catalog.questdb.{key}"]
+    setting = configure(Builder(), catalog={key: value})._options[
+        f"spark.sql.catalog.questdb.{key}"
+    ]
     if is_secret:
         setting = bytes.fromhex(os.environ[setting.removeprefix("(in ").removesuffix(")")]).decode()
     assert setting == value

@@ -38,7 +38,7 @@ def test_the_life_of_a_table_in_a_schema(session: Any, server: ServerProcess, sp
     session.sql("ALTER TABLE u RENAME TO questdb.gold.t")
     assert tables(session, "gold") == ["t"]
     assert [row[0] for row in session.sql("SHOW SCHEMAS").collect()] == ["gold", "public"]
-    with pytest.raises(Exception, match="SHOW TABLES IN `questdb`.`gold`"):
+    with pytest.raises(Exception, match=r"SHOW TABLES IN `questdb`\.`gold`"):
         session.sql("DROP SCHEMA gold CASCADE")
     assert not session.catalog.databaseExists("questdb.silver")
 

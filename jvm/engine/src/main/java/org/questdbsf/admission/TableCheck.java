@@ -47,7 +47,8 @@ import org.slf4j.Logger;
  * <p>Columns that the rows carry and the table lacks are legal: the server adds them. SQL that is
  * {@linkplain SqlFailure#isBlocked blocked} is an error. If it is off or withdrawn, one warning is
  * logged and rows are sent unchecked, unless a requested guarantee depends on the check, or the
- * rows would spoil a table that the server creates. A table that SQL cannot read is an error: rows sent to it are lost.
+ * rows would spoil a table that the server creates. A table that SQL cannot read is an error: rows
+ * sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = EscapingLogger.of(TableCheck.class);

@@ -184,7 +184,7 @@ public final class ServerCheck {
         builds.put(endpoint, "");
       }
       String problem = failure.getMessage() + ". Version and tables cannot be checked";
-      if (failure.isBlocked()) {
+      if (failure.isBlocked() && !report.hasErrors()) { // an earlier error may be its cause
         report.error(
             about, problem, failure.advice() + ", or set sql_path=off to write without checks");
       } else {

@@ -178,7 +178,8 @@ final class Simulation {
     boolean replaced = history.has(Verb.DROP, Verb.RENAME);
     boolean hasReason =
         switch (code) {
-          case AUTH_FAILED -> history.has(Verb.EXPIRE);
+          // A token that expires before the first lookup looks like blocked SQL.
+          case AUTH_FAILED, CONFIG_MISSING -> history.has(Verb.EXPIRE);
           case TABLE_MISSING -> writer.kind == Kind.APPEND;
           case TABLE_MISMATCH ->
               writer.kind == Kind.KEYED

@@ -47,6 +47,7 @@ public final class RowReceiver implements BeforeEachCallback, AfterEachCallback 
   public Map<String, String> options(Map<String, String> given) {
     Map<String, String> options = new HashMap<>(given);
     options.putAll(Map.of("addr", server.address(), "table", "t", "create_table", "on"));
+    options.put("sql_path", "off");
     return options;
   }
 
