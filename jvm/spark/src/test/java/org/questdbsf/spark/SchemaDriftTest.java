@@ -1,6 +1,7 @@
 package org.questdbsf.spark;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -157,6 +158,7 @@ class SchemaDriftTest {
     SfException error = Errors.within(assertThrows(Exception.class, write::save));
     assertEquals(ErrorCode.CONFIG_MISSING, error.code(), error.getMessage());
     Errors.says(error.getMessage(), "'" + table + "'", "HTTP 403", "sql_path=off");
+    assertFalse(error.getMessage().contains("create_table"), error.getMessage());
     write.option("sql_path", "off").save();
     assertEquals(3, TestSpark.count(table));
   }

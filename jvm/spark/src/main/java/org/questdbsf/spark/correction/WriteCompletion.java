@@ -18,6 +18,7 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.Combination;
@@ -41,6 +42,7 @@ final class WriteCompletion {
   private final SfException refusal;
   private final OptionDraft draft;
   private boolean tableIsMissing;
+  private boolean lacksSql; // create_table needs SQL, so it is no advice then
   @Nullable private TableDescription live; // null if the table is missing, or nobody has told
 
   WriteCompletion(FormatWrite write, FormatWrite.Mode mode, SfException refusal) {
@@ -135,13 +137,14 @@ final class WriteCompletion {
         tableIsMissing = live == null;
       } catch (SfException e) {
         tableIsMissing = false; // the rehearsal tells a wrong login or port from an outage
+        lacksSql = e.getCause() instanceof SqlFailure cause && cause.isBlocked();
       }
     }
   }
 
   private void completeCreation() {
     SfOptions options = draft.parsed();
-    if (options.createsTable()) {
+    if (options.createsTable() || lacksSql) {
       return;
     }
     if (!lacks(SfOption.CREATE_TABLE, SfOption.ON_MISSING_TABLE)) {
