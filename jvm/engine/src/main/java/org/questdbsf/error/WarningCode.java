@@ -23,15 +23,10 @@ public enum WarningCode {
       "`ignore_warnings` lists a code that this release does not know, or one that cannot be"
           + " ignored.",
       "Correct the code, or remove it from the list."),
-  CREDENTIALS_WITHOUT_TLS(
-      Kind.RISK,
-      "A password or token is sent to another host without TLS.",
-      "Set `tls=on`. See `security.md`."),
   TEMPORARY_DISK(
       Kind.RISK,
-      "`sf_dir` or `dead_letter_dir` is on storage that may be emptied or removed, together with"
-          + " its rows.",
-      "Use a persistent volume for `sf_dir`, and shared storage for `dead_letter_dir`."),
+      "`sf_dir` is on storage that may be emptied or removed, together with its rows.",
+      "Use a persistent volume for `sf_dir`."),
   SF_DIR_NOT_USED(
       Kind.RISK,
       "The write that creates a table cannot buffer its rows in `sf_dir`, because it may have to be"

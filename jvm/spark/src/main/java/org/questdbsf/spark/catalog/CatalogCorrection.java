@@ -8,6 +8,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.correction.Correction;
 import org.questdbsf.spark.internals.PlanLookup;
@@ -43,6 +44,9 @@ public final class CatalogCorrection {
   /** Adds to the refusal of a catalog's settings the calls that correct them. */
   public static SfException ofSettings(
       SfException refusal, String catalog, Map<String, String> given) {
+    if (refusal.code() == ErrorCode.SECRET_UNRESOLVED) {
+      return refusal; // the settings are not at fault
+    }
     Map<String, String> own = CatalogOptions.ownAmong(given);
     OptionDraft draft = new OptionDraft(own, OptionDraft.Use.READ);
     draft.check(draft::requireAddr);
