@@ -217,13 +217,12 @@ public record LaneSettings(
         request.replaced() instanceof Replaced.None && options.on(SfOption.ATOMIC)
             ? options.number(SfOption.ATOMIC_MAX_BYTES).orElseThrow()
             : Long.MAX_VALUE;
-    // The first saveAsTable of an append creates its table, and must act as the later ones do.
-    boolean isPlainAppend =
-        request.ifTableExists() == IfNameTaken.APPEND && !options.on(SfOption.ATOMIC);
     boolean merges = write.rewritesStoredRows(); // which has rules of its own
     boolean appends =
         request.ifTableExists() == IfNameTaken.APPEND
             || (request.replaced() instanceof Replaced.None && !merges);
+    // A plain append is staged to create its table or to keep values, and must act as the others.
+    boolean isPlainAppend = appends && !options.on(SfOption.ATOMIC);
     boolean comparesKeys =
         !merges && !isPlainAppend && !options.allowed().lifts(ErrorCode.ROWS_MERGED);
     return new LaneSettings(
