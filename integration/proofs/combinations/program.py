@@ -68,6 +68,8 @@ def _options(job: Job, work: Path) -> dict[str, str]:
     options = {"timestamp": "ts", "reconnect_max_backoff_millis": "1000"}
     for choice in job:
         options |= by_choice.get(choice, {})
+    if {Choice.UPDATE, Choice.STORE, Choice.FOREACH_BATCH} <= set(job):
+        options["allow"] = "UPDATES_OUT_OF_ORDER"
     if Choice.EXACTLY_ONCE not in job:
         if Choice.UPDATE in job and Choice.FOREACH_BATCH not in job:
             options["update_keys"] = ",".join(model.keys(job))

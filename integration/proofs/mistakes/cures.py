@@ -273,10 +273,10 @@ _KEYS = (
     ),
     Cure(
         "no keys in spite of dedup_keys",
-        "stream store foreachBatch",
-        NO_KEYS,
+        FORMAT,
+        MISMATCH,
         [ENABLE_KEYS],
-        DIRECT | {"create_table": "on", "dedup_keys": "id"},
+        {"create_table": "on", "dedup_keys": "id"},
         table=[],
         keyed=False,
     ),

@@ -19,7 +19,15 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from integration.proofs.mistakes import advice, decoders, kafka_tables, stories, streams, values
+from integration.proofs.mistakes import (
+    advice,
+    declarations,
+    decoders,
+    kafka_tables,
+    stories,
+    streams,
+    values,
+)
 from integration.proofs.mistakes.bench import Bench, bench
 from integration.proofs.mistakes.cures import ALL, CURES
 from integration.proofs.mistakes.follow import follow
@@ -289,7 +297,7 @@ def _follow_cures(run: Run, spark: Any) -> None:
     }
     trials |= {
         (name, "streams"): partial(stories.tell, story, *place, log)
-        for name, story in streams.ALL.items()
+        for name, story in (streams.ALL | declarations.ALL).items()
     }
     chosen = [key for key in trials if re.search(run.options.only, ", ".join(key))]
     failed = set()

@@ -1,4 +1,4 @@
-"""Trials of the advice on checkpoints, filtered results and keys without a time.
+"""Trials of the advice on complete mode and on keys without a time.
 
 Each pastes the advice, runs the job twice and compares the whole table. Each returns the message that it has followed.
 """
@@ -37,7 +37,6 @@ class Readings:
         for batch in (READINGS[:2], READINGS[2:]):
             self.feed.add(dict(zip(("at", "sensor", "v"), row, strict=True)) for row in batch)
         self.checkpoint: str | None = self.folder("checkpoint")
-        self.name: str | None = None
         self.shape: Callable[[Any], Any] = lambda rows: rows
         self.write: Callable[[Any], Any] = self.append
 
@@ -63,15 +62,21 @@ class Readings:
         finally:
             session.setActiveSession(self.scene.spark._jsparkSession)
 
+    def keep_running(self, action: Callable[[Any], None]) -> None:
+        """Passes ``action`` a stream that waits for more input."""
+        query = self._start(self._rows(self.feed.stream(self.spark)), processingTime="0 seconds")
+        try:
+            action(query)
+        finally:
+            query.stop()
+
     def _rows(self, source: Any) -> Any:
         return self.shape(source.selectExpr("timestamp_seconds(at) ts", "sensor", "v"))
 
-    def _start(self, rows: Any) -> Any:
-        writer = rows.writeStream.outputMode(self.mode).trigger(availableNow=True)
+    def _start(self, rows: Any, **trigger: Any) -> Any:
+        writer = rows.writeStream.outputMode(self.mode).trigger(**trigger or {"availableNow": True})
         if self.checkpoint:
             writer.option("checkpointLocation", self.checkpoint)
-        if self.name:
-            writer.queryName(self.name)
         if self.way == "foreachBatch":
             return writer.foreachBatch(lambda batch, _: self.write(batch)).start()
         writer.options(**self.options)
@@ -79,16 +84,6 @@ class Readings:
             return writer.toTable(f"{self.catalog}.{self.table}")
         place = {"addr": self.scene.server.addr, "table": self.table}
         return writer.format("questdb-sf").start(create_table="on", **place)
-
-    def warnings(self, code: str) -> list[str]:
-        lines = self.scene.log().splitlines()
-        return [line for line in lines if f"'{self.table}'" in line and f"[{code}]" in line]
-
-    def warned(self, code: str) -> str:
-        self.run()
-        found = self.warnings(code)
-        assert len(found) == 1, f"{code} came {len(found)} times"
-        return found[0]
 
     def use_new_table(self, message: str) -> None:
         assert "a new table" in message
@@ -130,63 +125,6 @@ def high_means(rows: Any) -> Any:
 
 def all_readings() -> list[list[Any]]:
     return sorted([sensor, value] for _, sensor, value in READINGS)
-
-
-def _temporary_checkpoint(scene: Scene) -> str:
-    job = Readings(scene, "foreachBatch", timestamp="ts", exactly_once="on")
-    job.checkpoint = None
-    message = job.warned("CHECKPOINT_NOT_REUSED")
-    assert 'option("checkpointLocation", "DIRECTORY")' in message
-    job.checkpoint = job.folder("durable")
-    job.use_new_table(message)
-    job.check(all_readings())
-    assert not job.warnings("CHECKPOINT_NOT_REUSED")
-    return message
-
-
-def _generated_checkpoint(way: str, scene: Scene) -> str:
-    job = Readings(scene, way, timestamp="ts", exactly_once="on")
-    job.spark.conf.set("spark.sql.streaming.checkpointLocation", job.folder("all"))
-    job.checkpoint = None
-    message = job.warned("CHECKPOINT_NOT_REUSED")
-    (job.checkpoint,) = find(r'option\("checkpointLocation", "(.*?)"\)', message)
-    job.check(all_readings())
-    assert job.warnings("CHECKPOINT_NOT_REUSED") == [message]
-
-    assert "set queryName" in message
-    job.checkpoint, job.name = None, job.table
-    job.use_new_table(message)
-    job.check(all_readings())
-    assert not job.warnings("CHECKPOINT_NOT_REUSED")
-    return message
-
-
-def _filter_in_update_mode(way: str, scene: Scene) -> str:
-    job = Readings(scene, way, "update", timestamp="window.start", dedup_keys="sensor")
-    job.shape = high_means
-    message = job.warned("FILTERED_RESULTS_KEPT")
-    assert "Remove the filter" in message and "a new checkpoint" in message
-    job.shape, job.checkpoint = means, job.folder("new")
-    job.use_new_table(message)
-    job.check([["a", 45], *HIGH])
-    assert not job.warnings("FILTERED_RESULTS_KEPT")
-    return message
-
-
-def _limit_in_function(scene: Scene) -> str:
-    job = Readings(scene, "foreachBatch", "complete", timestamp="window.start", dedup_keys="sensor")
-
-    def top_two(write: Callable[[Any], Any], batch: Any) -> None:
-        write(batch.orderBy("v", ascending=False).limit(2))
-
-    job.shape, job.write = means, partial(top_two, job.append)
-    message = job.warned("FILTERED_RESULTS_KEPT")
-    job.paste_overwrite(message)
-    job.write = partial(top_two, job.write)
-    job.feed.add([{"at": 20, "sensor": "d", "v": 75}])
-    job.check([["b", 80], ["d", 75]])
-    assert not job.warnings("FILTERED_RESULTS_KEPT")
-    return message
 
 
 def _complete_mode(way: str, scene: Scene) -> str:
@@ -278,18 +216,6 @@ def _update_of_a_key(scene: Scene) -> str:
     return message
 
 
-def _totals_at_current_time(way: str, scene: Scene) -> str:
-    job = Readings(scene, way, "update", timestamp="seen", dedup_keys="sensor")
-    job.shape = lambda rows: rows.groupBy("sensor").agg(expr("sum(v) v"), expr("now() seen"))
-    message = job.warned("KEYS_DIFFER_FROM_GROUPING")
-    job.paste_constant(message)
-    job.use_new_table(message)
-    job.checkpoint = job.folder("new")
-    job.check([["a", 90], *HIGH])
-    assert not job.warnings("KEYS_DIFFER_FROM_GROUPING")
-    return message
-
-
 def _partly_stored_batch(way: str, scene: Scene) -> str:
     """The last micro-batch is repeated after one of its two rows was changed."""
     job = Readings(scene, way, timestamp="ts")
@@ -305,23 +231,18 @@ def _partly_stored_batch(way: str, scene: Scene) -> str:
     return message
 
 
-def _each(
+def each(
     name: str, trial: Callable[[str, Scene], str], ways: str
 ) -> dict[str, Callable[[Scene], str]]:
     return {f"{name} ({way})": partial(trial, way) for way in ways.split()}
 
 
 ALL: dict[str, Callable[[Scene], str]] = {
-    "a temporary checkpoint": _temporary_checkpoint,
-    **_each("a generated checkpoint", _generated_checkpoint, "stream toTable foreachBatch"),
-    **_each("a filtered aggregate", _filter_in_update_mode, "stream toTable foreachBatch"),
     "keys for a table with the server's time": _keys_for_the_servers_time,
     "a merge that moves the timestamp": _merge_that_moves_the_time,
     "an update of a key": _update_of_a_key,
-    **_each("a partly stored micro-batch", _partly_stored_batch, "stream foreachBatch"),
-    "a limit in foreachBatch": _limit_in_function,
-    **_each("complete: overwrite", _complete_mode, "stream toTable"),
-    **_each("keys without a time", _keys_without_time, "batch saveAsTable stream toTable"),
-    **_each("a keyed table without a time", _keyed_table_without_time, "batch saveAsTable"),
-    **_each("totals at the current time", _totals_at_current_time, "stream foreachBatch"),
+    **each("a partly stored micro-batch", _partly_stored_batch, "stream foreachBatch"),
+    **each("complete: overwrite", _complete_mode, "stream toTable"),
+    **each("keys without a time", _keys_without_time, "batch saveAsTable stream toTable"),
+    **each("a keyed table without a time", _keyed_table_without_time, "batch saveAsTable"),
 }

@@ -27,7 +27,7 @@ def differences(query: Query, parquet: Sequence[Row], stored: Sequence[Row]) -> 
 
 def id_warnings(log: str) -> list[str]:
     """Reads the driver's log, because ``on_event`` refuses the jar of another version."""
-    return logged(log, "EXACTLY_ONCE_BROKEN", "ROW_ID_NONDETERMINISTIC", "CHECKPOINT_COPIED")
+    return logged(log, "EXACTLY_ONCE_BROKEN")
 
 
 def may_warn(query: Query) -> bool:

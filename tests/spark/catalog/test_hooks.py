@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
-from questdb_sf.spark import on_event
 from tests.harness.spark import feed, finish, time_zone, write_stream
-from tests.harness.waiting import eventually
-from tests.harness.warning_codes import heard, logged
+from tests.harness.warning_codes import logged
 from tests.spark.reading.test_isolation import DAY, append, create
 
 pytestmark = pytest.mark.spark
@@ -160,26 +160,26 @@ def test_a_column_may_be_qualified_by_the_namespace(spark, table, name):
     ],
     indirect=["disabled"],
 )
-def test_keys_that_are_not_the_grouping_get_a_warning(
-    spark, server, table, tmp_path, spark_log, disabled, timestamp, keys, words
+def test_keys_that_are_not_the_grouping_are_rejected(
+    spark, server, table, tmp_path, disabled, timestamp, keys, words
 ):
-    events = []
     options = {"timestamp": timestamp, "update_keys": keys, "unsupported": "flatten"}
-    with on_event(spark, events.append):
-        update(counts(spark, tmp_path), tmp_path / "checkpoint", server, table, **options)
-        eventually("the end", lambda: any(event.kind == "ended" for event in events))
-    warnings = [event.message for event in events if event.kind == "warning"]
-    assert len(warnings) == bool(words), warnings
-    assert warnings == heard(events, "KEYS_DIFFER_FROM_GROUPING")
-    assert all(words in warning and warning in spark_log() for warning in warnings)
+    arguments = counts(spark, tmp_path), tmp_path / "checkpoint", server, table
+    if words is None:
+        update(*arguments, **options)
+        server.assert_count(table, 6)
+        return
+    with pytest.raises(Exception, match=f"KEYS_DIFFER_FROM_GROUPING.*{re.escape(words)}"):
+        update(*arguments, **options)
+    assert server.sql(f"SELECT 1 FROM tables() WHERE table_name = '{table}'") == []
 
 
-def test_the_table_column_keeps_groups_apart(spark, server, table, tmp_path, spark_log):
+def test_the_table_column_keeps_groups_apart(spark, server, table, tmp_path):
     frame = counts(spark, tmp_path).selectExpr("window", "n", f"'{table}_' || three AS target")
     options = {"timestamp": "window.start", "update_keys": "n", "table_column": "target"}
     options |= {"addr": server.addr, "create_table": "on"}
-    finish(write_stream(frame, tmp_path / "checkpoint", options, "update", availableNow=True))
-    assert "differ only in [two] " in "".join(logged(spark_log(), "KEYS_DIFFER_FROM_GROUPING"))
+    with pytest.raises(Exception, match=r"differ only in \[two\] "):
+        finish(write_stream(frame, tmp_path / "checkpoint", options, "update", availableNow=True))
 
 
 @pytest.mark.parametrize(

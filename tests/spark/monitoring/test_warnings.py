@@ -136,8 +136,7 @@ def test_rows_that_lose_nothing_draw_no_warning(table, options, trades, warned):
     append(trades.selectExpr("ts", *nested), options, dedup_keys="ts", unsupported="json")
     apart = trades.limit(40).selectExpr("*", f"concat('{table}_', id div 20) t")
     append(apart, options, dedup_keys="pair", table=None, table_column="t")
-    for keys in (None, "pair"):  # the option does not give an existing table keys
-        append(trades, options, table=f"{table}_plain", dedup_keys=keys)
+    append(trades, options, table=f"{table}_plain")
     assert warned() == []
 
 

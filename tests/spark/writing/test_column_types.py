@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -114,10 +113,8 @@ def test_types_by_column_metadata(spark: Any, server: ServerProcess) -> None:
     assert (types["kind"], types["other"]) == ("SYMBOL", "VARCHAR")
 
 
-def test_types_that_are_left_out(
-    spark: Any, server: ServerProcess, spark_log: Callable[[], str]
-) -> None:
-    """unsupported=skip omits columns and reports which."""
+def test_types_that_are_left_out(spark: Any, server: ServerProcess) -> None:
+    """unsupported=skip omits columns."""
     spark.range(1).selectExpr(
         "id", "map('k', 1) AS m", "null AS nothing", "timestamp_micros(id) AS ts"
     ).write.format("questdb-sf").mode("append").options(
@@ -126,4 +123,3 @@ def test_types_that_are_left_out(
     server.assert_count("skipped", 1)
     names = [row[0] for row in server.sql("SELECT \"column\" FROM table_columns('skipped')")]
     assert sorted(names) == ["id", "ts"]
-    assert "m MAP<STRING, INT>" in spark_log()

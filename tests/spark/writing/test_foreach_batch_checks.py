@@ -1,4 +1,4 @@
-"""The streaming sink's checks warn once in ``foreachBatch``, and leave correct writes alone."""
+"""The streaming sink's checks hold in ``foreachBatch``, and leave correct writes alone."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -12,13 +12,8 @@ from tests.harness.warning_codes import heard
 
 pytestmark = pytest.mark.spark
 
-RESTART, OUTDATED, OTHER_KEYS = (
-    "NO_DEDUP_KEYS",
-    "OUTDATED_RESULTS_KEPT",
-    "KEYS_DIFFER_FROM_GROUPING",
-)
-CHECKS = (RESTART, OUTDATED, OTHER_KEYS, "UPDATES_OUT_OF_ORDER", "SPECULATION_ENABLED")
-NO_KEYS = (OUTDATED, "no DEDUP UPSERT KEYS")
+RESTART = "NO_DEDUP_KEYS"
+CHECKS = (RESTART, "SPECULATION_ENABLED")
 ONCE = {"exactly_once": "on"}
 
 
@@ -38,6 +33,16 @@ class Job:
     def save(self, rows, table, mode="append", **options):
         options = {"addr": self.server.addr, "timestamp": "ts", "create_table": "on"} | options
         rows.write.format("questdb-sf").mode(mode).save(table, **options)
+
+    def reject(self, fact, write, *arguments, **options):
+        try:
+            write(*arguments, **options)
+        except Exception as error:
+            outcome = str(error)
+        else:
+            outcome = "written"
+        # pytest.raises would end Py4J's thread.
+        assert "KEYS_DIFFER_FROM_GROUPING" in outcome and fact in outcome, outcome
 
     def check(self, rows, mode, write, expected):
         """``expected`` has the code and a fact of the one warning of each table that must get one."""
@@ -73,27 +78,21 @@ def test_update_mode_on_each_way(job):
     def write(batch):
         bars = batch.persist().selectExpr("window.start ts", "pair ticker", "volume")
         job.save(bars, "with_ids", **ONCE)
-        job.save(bars.where("volume > 0"), "too_few", dedup_keys="ts")
+        job.reject("only in [pair]", job.save, bars.where("volume > 0"), "few", dedup_keys="ts")
         job.save(bars.where("ticker = 'A'"), "one_ticker", dedup_keys="ts")
         job.save(batch.agg(sf.max("last").alias("ts")), "summary", **ONCE)
         job.save(bars, "replaced", "overwrite", allow_truncate="on")
         with ThreadPoolExecutor() as pool:
-            pool.submit(job.save, bars, "threaded").result()
+            threaded = pool.submit(job.save, bars, "threaded", dedup_keys="ts")
+            job.reject("only in [pair]", threaded.result)
         bars.createOrReplaceTempView("bars")
         insert = f"INSERT INTO {job.catalog}.by_sql WITH b AS (SELECT * FROM bars) SELECT * FROM b"
-        batch.sparkSession.sql(insert)
+        job.reject("changes [volume]", batch.sparkSession.sql, insert)
         bars.toDF("a", "b", "c").write.insertInto(f"{job.catalog}.by_position")
         bars.write.mode("append").saveAsTable(f"{job.catalog}.by_name")
         batch.unpersist()
 
-    expected = {
-        "with_ids": (OUTDATED, "remove exactly_once"),
-        "too_few": (OTHER_KEYS, "differ only in [pair]"),
-        "threaded": NO_KEYS,
-        "by_sql": (OTHER_KEYS, "changes [volume]"),
-        "by_name": NO_KEYS,
-    }
-    job.check(job.bars, "update", write, expected)
+    job.check(job.bars, "update", write, {})
 
 
 def test_complete_mode(job):
@@ -101,11 +100,11 @@ def test_complete_mode(job):
         bars = batch.selectExpr("window.start ts", "pair", "volume")
         job.save(bars, "plain")
         job.save(bars, "keyed", dedup_keys="pair")
-        copied = batch.withColumn("ts", sf.col("window.start")).localCheckpoint()
-        job.save(copied.drop("window"), "copied", **ONCE)
+        copied = batch.withColumn("one", sf.lit(1)).localCheckpoint()
+        copied = copied.selectExpr("window.start ts", "pair", "volume")
+        job.reject("only in [pair]", job.save, copied, "copied", dedup_keys="ts")
 
-    expected = {"plain": (OUTDATED, "complete mode"), "copied": (OUTDATED, "remove exactly_once")}
-    job.check(job.bars, "complete", write, expected)
+    job.check(job.bars, "complete", write, {})
 
 
 def test_rows_that_are_emitted_once_need_no_grouping(job):

@@ -1,4 +1,4 @@
-"""The ids of ``exactly_once`` hold below random columns and with few writers, or the sink warns."""
+"""The ids of ``exactly_once`` hold below random columns and with few writers, or the sink tells."""
 
 from collections import Counter
 
@@ -12,7 +12,7 @@ from tests.spark.writing.test_exactly_once import ROWS, Job
 
 pytestmark = pytest.mark.spark
 
-BROKEN, RANDOM = "EXACTLY_ONCE_BROKEN", "ROW_ID_NONDETERMINISTIC"
+BROKEN = "EXACTLY_ONCE_BROKEN"
 
 TOO_LARGE = 2**40
 
@@ -48,21 +48,44 @@ def test_a_leading_random_column_shifts_no_id(job, spark_log, last):
     frame = job.frame().selectExpr("uuid() event", "*", last)
     _run_twice(job, frame, lambda rows, _: rows.selectExpr("rand() r", "*"))
     assert job.stored() == Counter(10 * ROWS)
-    assert not logged(spark_log(), BROKEN, RANDOM, "CHECKPOINT_COPIED")
+    assert not logged(spark_log(), BROKEN)
+
+
+def test_ids_that_are_known_to_shift_are_rejected(job):
+    mistakes = {
+        "column 'noisy' depends on a random": ["v + rand() noisy", "*"],
+        "computes column 'ts' from the clock": ["current_timestamp() ts", "v"],
+    }
+    errors = []
+
+    def save(rows, _):
+        for columns in mistakes.values():
+            try:
+                rows.selectExpr(*columns).write.save(None, "questdb-sf", "append", **job.options)
+            except Exception as error:
+                errors.append(str(error))
+        rows.write.save(None, "questdb-sf", "append", **job.options)
+
+    job.add(ROWS)
+    stamped = job.frame().selectExpr("current_timestamp() ts", "v")
+    writer = stamped.writeStream.foreachBatch(save).trigger(availableNow=True)
+    finish(writer.start(checkpointLocation=str(job.work / "checkpoint")))
+    for fact, error in zip(mistakes, errors, strict=True):
+        assert "ROW_ID_NONDETERMINISTIC" in error and fact in error
+    job.server.assert_count("t", len(ROWS))
 
 
 @pytest.mark.parametrize(
-    ("columns", "code", "fact"),
+    ("columns", "fact"),
     [
-        (["v + rand() noisy", "*"], RANDOM, "column 'noisy'"),
-        (["v * (1 - 2 * {}) hidden", "*"], BROKEN, "other ids"),
-        (["timestamp_seconds({}) ts", "v"], BROKEN, "other times"),
+        (["v * (1 - 2 * {}) hidden", "*"], "other ids"),
+        (["timestamp_seconds({}) ts", "v"], "other times"),
     ],
 )
-def test_ids_that_may_shift_draw_a_warning(job, spark_log, columns, code, fact):
+def test_ids_that_have_shifted_draw_a_warning(job, spark_log, columns, fact):
     job.add([*ROWS, (1, TOO_LARGE)])
     _run_twice(job, job.frame(), lambda rows, n: rows.selectExpr(*(c.format(n) for c in columns)))
-    eventually("the warning", lambda: fact in "".join(logged(spark_log(), code)))
+    eventually("the warning", lambda: fact in "".join(logged(spark_log(), BROKEN)))
 
 
 def test_one_writer_stands_for_many_cores_and_keeps_their_limits(job, spark, server):

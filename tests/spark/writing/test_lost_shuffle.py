@@ -143,5 +143,6 @@ def test_rows_that_could_change_their_writer_still_fail_it(spark, server, table,
     if not any("checksumMismatch" in field.getName() for field in dependency.getDeclaredFields()):
         pytest.skip("this Spark does not compare a recomputed shuffle")
     second, options = f"int({RANDOM} * 1000)", {"exactly_once": "on"}
+    options["allow"] = "ROW_ID_NONDETERMINISTIC"
     with pytest.raises(Exception, match="cannot rollback"):
         lose_shuffle_of_second_batch(spark, server, table, tmp_path, False, second, options)

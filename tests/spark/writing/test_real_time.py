@@ -27,8 +27,7 @@ def real_time(spark, server, table, tmp_path):
         with pytest.raises(UseError, match=r"SPARK_UNSUPPORTED.*4\.1"):
             configure(SparkSession.Builder(), real_time=True)
         pytest.skip("Spark has Real-Time Mode from 4.1 on")
-    with pytest.warns(UserWarning, match=r"\[REAL_TIME_MODE\]"):
-        made = configure(SparkSession.Builder(), real_time=True)._options
+    made = configure(SparkSession.Builder(), real_time=True)._options
     settings = {key: value for key, value in made.items() if "realTimeMode" in key}
     # All tasks of a batch run at once, and the session has two cores.
     settings["spark.sql.shuffle.partitions"] = "1"

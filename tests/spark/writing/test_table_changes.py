@@ -53,11 +53,11 @@ def test_rows_that_the_table_cannot_take(spark, server, table, routed, column, o
 @pytest.mark.parametrize("create", ["off", "on"])
 def test_a_write_inherits_nothing_from_the_last(spark, server, table, create):
     frame = spark.sql("SELECT timestamp_seconds(1) ts, 1 id FROM range(0, 2, 1, 1)")
-    options = {"create_table": "on", "dedup_keys": "ts,id"} if create == "on" else {}
     for keys, count in ((" DEDUP UPSERT KEYS(ts, id)", 1), ("", 2)):
         server.sql(f"DROP TABLE IF EXISTS {table}")
         server.sql(f"CREATE TABLE {table} (id INT, {DESIGNATED}{keys}")
-        save(frame, server, table, **options)
+        declared = {"dedup_keys": "ts,id"} if keys and create == "on" else {}
+        save(frame, server, table, create_table=create, **declared)
         server.assert_count(table, count)
 
 

@@ -243,8 +243,8 @@ class OptionFields:
 
     dedup_keys: str | Sequence[str] | None = None
     """Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition
-    to the designated timestamp. Default: update_keys. Only with create_table or
-    on_missing_table=create.
+    to the designated timestamp. An existing table must have the same keys. Default: update_keys.
+    Only with create_table or on_missing_table=create.
     """
 
     on_missing_table: Literal["fail", "create"] | None = None
@@ -564,6 +564,11 @@ class OptionFields:
     max_name_len: int | None = None
     """Maximum length of table and column names in UTF-8 bytes. A value above 127 is reduced to
     127, with a warning in the log. Default: 127.
+    """
+
+    allow: str | Sequence[str] | None = None
+    """Error codes of the [rules](errors.md#rules-that-allow-lifts) to lift, if the rejected
+    result is what you intend. Adds to the catalog's list.
     """
 
     ignore_warnings: str | Sequence[str] | None = None

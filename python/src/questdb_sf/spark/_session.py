@@ -167,13 +167,6 @@ def _allow_real_time(builder: SparkSession.Builder) -> None:
     for check in ("allowlistCheck", "asyncProgressTrackingByDefault.enabled"):
         key = f"spark.sql.streaming.realTimeMode.{check}"
         builder.config(key, _option(builder, key) or "false")
-    warnings.warn(
-        "Spark does not vouch for this sink in Real-Time Mode: it is not on Spark's allowlist. real_time=True sets "
-        "spark.sql.streaming.realTimeMode.allowlistCheck=false, so Spark also accepts other sinks and operators that "
-        "it has not approved for that mode; see `questdb-sf manual streaming-writes` "
-        "[REAL_TIME_MODE]",
-        stacklevel=3,
-    )
 
 
 def _append(builder: SparkSession.Builder, key: str, entry: str) -> None:

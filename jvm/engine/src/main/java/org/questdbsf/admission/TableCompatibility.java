@@ -116,6 +116,9 @@ public final class TableCompatibility {
       verify(endpoint, spec, facts); // names the whole cure if the table lacks the column of ids
     }
     refuse(endpoint, spec.table(), new SchemaMatch(spec, TableState.of(facts, null)).problems());
+    if (facts != null && !spec.dedupKeys().isEmpty()) {
+      verify(endpoint, spec, facts); // a preview makes its other checks without these keys
+    }
   }
 
   private static void refuse(Endpoint endpoint, String table, List<String> problems)
@@ -140,6 +143,8 @@ public final class TableCompatibility {
                   keepsKeys
                       ? "run " + enableKeys(facts.name(), spec.updateKeys())
                       : "use a new table, because other keys would merge rows of this one"));
+    } else if (!spec.dedupKeys().isEmpty() && !spec.isPlain()) {
+      DeclaredKeys.problem(spec, facts).ifPresent(problems::add);
     } else if (spec.requireDedup() && facts.dedupKeys().isEmpty()) {
       problems.add(
           "it has no dedup keys and require_dedup is on; run ALTER TABLE … DEDUP ENABLE UPSERT"

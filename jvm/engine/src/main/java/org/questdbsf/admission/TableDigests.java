@@ -12,6 +12,9 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import java.util.function.Consumer;
+import java.util.Optional;
+import org.questdbsf.metadata.TableDescription;
 
 /**
  * What one process has just found of some tables, so that others need not ask. It does not describe
@@ -41,6 +44,18 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
   public static TableDigests lookUp(
       SqlOverHttp sql, Endpoint host, Map<String, Boolean> tables, long since, long runBegan)
       throws SqlFailure, InterruptedException {
+    return lookUp(sql, host, tables, since, runBegan, table -> {});
+  }
+
+  /** Also passes on the description of each table that exists. */
+  public static TableDigests lookUp(
+      SqlOverHttp sql,
+      Endpoint host,
+      Map<String, Boolean> tables,
+      long since,
+      long runBegan,
+      Consumer<TableDescription> described)
+      throws SqlFailure, InterruptedException {
     Clock clock = sql.context().clock();
     Set<String> backfilled =
         tables.keySet().stream().filter(tables::get).collect(Collectors.toSet());
@@ -54,6 +69,7 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
         .tables()
         .forEach(
             (name, state) -> {
+              Optional.ofNullable(state.table()).ifPresent(described);
               TableCache.Log log = found.logs().get(name);
               long value = state.table() != null && log.settled() ? state.digest() : -1;
               digests.put(

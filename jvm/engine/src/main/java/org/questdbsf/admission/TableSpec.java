@@ -23,8 +23,8 @@ import org.questdbsf.qwp.QwpType;
  * @param designatedType TIMESTAMP or TIMESTAMP_NANOS; null if the server assigns the time
  * @param createDdl statement that creates the table, built by {@code TableDdl}; null if it may not
  *     be created
- * @param dedupKeys keys that {@code createDdl} gives the table; an existing table with different
- *     keys causes a warning
+ * @param dedupKeys keys that {@code createDdl} gives the table; an existing table must have the
+ *     same
  * @param requireDedup whether a table without dedup keys is refused
  * @param requireUpsert whether a table that keeps the first row of a key is refused
  * @param updateKeys the exact keys that the table must have; empty to accept any

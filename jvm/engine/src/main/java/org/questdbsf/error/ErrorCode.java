@@ -180,24 +180,32 @@ public enum ErrorCode {
 
   // Rules that the option allow lifts
   KEYS_DIFFER_FROM_GROUPING(
-      "TODO KEYS_DIFFER_FROM_GROUPING.",
-      "TODO advice for KEYS_DIFFER_FROM_GROUPING."),
+      "The results of a streaming aggregation are upserted by other columns than the query groups"
+          + " by, so groups would replace each other or get several rows.",
+      "Use the grouping columns as the deduplication keys. As the timestamp, use a time that the"
+          + " query groups by, or else a constant."),
 
   FILTERED_RESULTS_KEPT(
-      "TODO FILTERED_RESULTS_KEPT.",
-      "TODO advice for FILTERED_RESULTS_KEPT."),
+      "In update mode, a filter on an aggregated value or a limit follows the aggregation, so a"
+          + " group that drops out would keep its outdated row.",
+      "Write all groups, and filter when you read. See `streaming-writes.md`."),
 
   UPDATES_OUT_OF_ORDER(
-      "TODO UPDATES_OUT_OF_ORDER.",
-      "TODO advice for UPDATES_OUT_OF_ORDER."),
+      "`foreachBatch` upserts the results of a stateful query with `commit_on=store`, so an older"
+          + " result that waits in a slot could replace a newer one.",
+      "Drain the slots, and write with `commit_on=ack`, without the disk options."),
 
   ROW_ID_NONDETERMINISTIC(
-      "TODO ROW_ID_NONDETERMINISTIC.",
-      "TODO advice for ROW_ID_NONDETERMINISTIC."),
+      "With `exactly_once`, a repeated micro-batch would get other timestamps or row IDs, because"
+          + " they depend on a random function, or on the clock in `foreachBatch`.",
+      "Compute the value from the input alone. Call `current_timestamp()` on the stream, before"
+          + " `foreachBatch`."),
 
   CHECKPOINT_COPIED(
-      "TODO CHECKPOINT_COPIED.",
-      "TODO advice for CHECKPOINT_COPIED."),
+      "With `exactly_once`, the checkpoint is a copy of one that writes to the same table, and both"
+          + " generate the same row IDs.",
+      "Write the copy to another table. If the original has not run since the copy and never will,"
+          + " lift the rule for one start."),
 
   COLUMNS_OMITTED(
       "TODO COLUMNS_OMITTED.",

@@ -83,20 +83,10 @@ public enum WarningCode {
       "The server created the table without deduplication keys, and the connector has enabled"
           + " them.",
       "Check the rows that were stored before for duplicates."),
-  KEYS_DIFFER_FROM_GROUPING(
-      Kind.RISK,
-      "The results of a stateful query are upserted by other columns than the query groups by.",
-      "Use the grouping columns as the deduplication keys. As the timestamp, use a time that the"
-          + " query groups by, or else a constant."),
-  OUTDATED_RESULTS_KEPT(
-      Kind.RISK,
-      "`foreachBatch` appends each new result of a group as another row.",
-      "Write to a table whose deduplication keys are the grouping columns, without"
-          + " `exactly_once`."),
   UPDATES_OUT_OF_ORDER(
       Kind.RISK,
       "An older row that waits in a slot can arrive after a newer one, and replace it.",
-      "Use `commit_on=ack` for upserts. If the message names a slot, follow its steps."),
+      "Follow the steps in the message, and use `commit_on=ack` for upserts."),
   COLUMNS_OMITTED(
       Kind.RISK,
       "An upsert or an overwrite lacks some of the table's columns, so they become null in the rows"
@@ -116,37 +106,17 @@ public enum WarningCode {
       "`sf_row_id` was read from the target table, so each new row replaces the stored row with"
           + " that ID.",
       "That is right for a correction. To add rows, give them new IDs, as the message shows."),
-  ROW_ID_NONDETERMINISTIC(
-      Kind.RISK,
-      "With `exactly_once`, a repeated micro-batch may get other timestamps or row IDs.",
-      "Compute the value from the input alone, without a random function."),
   EXACTLY_ONCE_BROKEN(
       Kind.LOSS,
       "A repeated micro-batch differs from its first attempt, so rows may be duplicated or"
           + " replaced.",
       "Stop the stream, and overwrite the time range of those micro-batches. See"
           + " `overwriting.md`."),
-  CHECKPOINT_COPIED(
-      Kind.RISK,
-      "The checkpoint is a copy of another one, and both generate the same row IDs.",
-      "If both streams write to one table, give one of them a new checkpoint."),
   DELETED_ROWS_MAY_RETURN(
       Kind.RISK,
       "A repeated micro-batch or a repair writes rows again that a `DELETE` or an overwrite may"
           + " have removed.",
       "If you have run such a statement in the meantime, repeat it."),
-  CHECKPOINT_NOT_REUSED(
-      Kind.RISK,
-      "A stream with `exactly_once` gets a new checkpoint at each start, so a restart duplicates"
-          + " the input that it reads again.",
-      "Set `checkpointLocation`, or set `queryName` if the session has"
-          + " `spark.sql.streaming.checkpointLocation`. See `streaming-writes.md`."),
-  FILTERED_RESULTS_KEPT(
-      Kind.RISK,
-      "Upserted results pass a filter on an aggregated value, or a limit, so a group that drops out"
-          + " keeps its outdated row.",
-      "Write all groups and filter when you read, or use complete mode with an overwrite in"
-          + " `foreachBatch`. See `streaming-writes.md`."),
   NULL_KAFKA_KEY(
       Kind.RISK,
       "Appended rows have a null `topic`, `partition` or `offset`, which are the table's"
@@ -179,10 +149,6 @@ public enum WarningCode {
       Kind.RISK,
       "A clock change repeats or skips the local time of some designated timestamps.",
       "Compare that period with the source, and let the source send timestamps with their offset."),
-  COLUMNS_SKIPPED(
-      Kind.RISK,
-      "Columns of the DataFrame are not written, because QuestDB has no type for them.",
-      "Cast or drop the columns, or set `unsupported`."),
   STORED_AS_TEXT(
       Kind.RISK,
       "Numbers, booleans or timestamps are written to a text column.",
@@ -445,10 +411,6 @@ public enum WarningCode {
       Kind.PROCESS,
       "The Spark session was started without the connector's plugin.",
       "Call `configure` before the first session."),
-  REAL_TIME_MODE(
-      Kind.PROCESS,
-      "`configure` has turned off the allowlist of Real-Time Mode.",
-      "See `streaming-writes.md`."),
   FILES_NOT_CHECKED(
       Kind.PROCESS,
       "`check_files` cannot read a checkpoint through Spark Connect.",

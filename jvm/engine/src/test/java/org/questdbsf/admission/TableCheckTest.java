@@ -289,6 +289,27 @@ class TableCheckTest extends WithTestServer {
   }
 
   @Test
+  void declaredKeysMustBeThoseOfTheTable() throws Exception {
+    run("CREATE TABLE declared (a LONG, at TIMESTAMP) TIMESTAMP(at) PARTITION BY DAY WAL");
+    TableSpec.Builder spec =
+        TableSpec.builder("declared")
+            .column("a", QwpType.LONG)
+            .column("b", QwpType.LONG)
+            .designated("ts", QwpType.TIMESTAMP)
+            .onMissing(OnMissingTable.CREATE);
+    String addition = "ALTER TABLE \"declared\" ADD COLUMN IF NOT EXISTS \"b\" LONG";
+    String keys = "ALTER TABLE \"declared\" DEDUP ENABLE UPSERT KEYS(\"at\", \"a\", \"b\")";
+    TableSpec both = spec.dedupKeys(List.of("a", "b")).build();
+    assertNames(refusal(ErrorCode.TABLE_MISMATCH, both), "no dedup keys", addition, keys);
+    run(addition);
+    run(keys);
+    new ServerTables(sql, List.of(endpoint)).awaitApplied("declared");
+    check(both).admit(endpoint);
+    TableSpec fewer = spec.dedupKeys(List.of("A")).build();
+    assertNames(refusal(ErrorCode.TABLE_MISMATCH, fewer), "a new table", "remove dedup_keys");
+  }
+
+  @Test
   void aRefusedCreateReportsTheServersMessage() {
     TableSpec spec =
         TableSpec.builder("arrays")

@@ -350,7 +350,10 @@ class TableReplacedTest extends WithTestServer {
   void whatWasThereBeforeIsNotAltered() throws Exception {
     server.sql(spec().onMissing(OnMissingTable.CREATE).build().createDdl());
     try (Sender sender = open(keyed(), attentive(), "")) {
-      publish(sender, 0, 5);
+      Senders.publish(sender, table, 0, 10);
+      SfException e = assertThrows(SfException.class, () -> sender.awaitAcked(0));
+      assertEquals(ErrorCode.TABLE_MISMATCH, e.code());
+      Senders.assertCloseAbandons(sender);
     }
     assertEquals(Set.of(), keys());
   }

@@ -152,9 +152,6 @@ final class WriteCompletion {
       add(SfOption.CREATE_TABLE, "on", "because " + options.target() + " does not exist");
     } else if (live == null) {
       add(SfOption.CREATE_TABLE, "on", "unless the table exists");
-      if (options.isSet(SfOption.DEDUP_KEYS) && lacks(SfOption.REQUIRE_DEDUP)) {
-        add(SfOption.REQUIRE_DEDUP, "on", "because dedup_keys does not change an existing table");
-      }
     } else if (options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
       draft.leaveToUser(
           "the table exists without these dedup_keys; add the keys to the table in QuestDB, and"
@@ -211,7 +208,6 @@ final class WriteCompletion {
           "set dedup_keys to the columns that identify a row together with its timestamp. Rows with"
               + " equal values in these columns replace each other.");
       draft.ask("dedup_keys", options.get(SfOption.TIMESTAMP));
-      draft.set("require_dedup", "on");
     } else if (live != null && live.dedupKeys().isEmpty()) {
       draft.note("the table has no deduplication keys. " + Cures.giveKey(options));
     }

@@ -16,6 +16,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
+import java.util.function.Consumer;
+import org.questdbsf.metadata.TableDescription;
 
 /**
  * Looks up a stream's tables once before each micro-batch, so that its tasks need not. The tables
@@ -61,10 +63,14 @@ public final class BatchLookup {
     tables = all.isEmpty() ? tables : all;
   }
 
-  /** Returns null if there is nothing to ask, or no answer. */
+  /**
+   * Returns null if there is nothing to ask, or no answer.
+   *
+   * @param described takes each table, and may reject it
+   */
   @Nullable
-  synchronized TableDigests ask() throws InterruptedException {
-    return lookUp(clock.nanoTime(), began);
+  synchronized TableDigests ask(Consumer<TableDescription> described) throws InterruptedException {
+    return lookUp(clock.nanoTime(), began, described);
   }
 
   /** For a write whose start check has just seen its table: repeats that answer if it is recent. */
@@ -72,17 +78,18 @@ public final class BatchLookup {
   synchronized TableDigests recall(String table) throws InterruptedException {
     tables = Map.of(Names.fold(table), false);
     long since = clock.nanoTime() - RECALL_NANOS;
-    return lookUp(since, since);
+    return lookUp(since, since, unused -> {});
   }
 
-  private TableDigests lookUp(long since, long runBegan) throws InterruptedException {
+  private TableDigests lookUp(long since, long runBegan, Consumer<TableDescription> described)
+      throws InterruptedException {
     long asked = clock.nanoTime();
     if (tables.isEmpty() || asked - silentUntil < 0) {
       return null;
     }
     Endpoint host = sql.server().byHealth(hosts).get(0);
     try {
-      TableDigests digests = TableDigests.lookUp(sql, host, tables, since, runBegan);
+      TableDigests digests = TableDigests.lookUp(sql, host, tables, since, runBegan, described);
       silence = 0;
       return digests;
     } catch (SqlFailure e) {

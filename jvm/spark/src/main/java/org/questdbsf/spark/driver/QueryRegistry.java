@@ -82,6 +82,7 @@ public final class QueryRegistry implements AutoCloseable {
   private final HandlerList handlers;
   private final AtomicLong runNumbers = new AtomicLong();
   private final Map<UUID, RowIdClaims> claimsByRun = new ConcurrentHashMap<>();
+  private final Map<UUID, RunMemory> memoryByRun = new ConcurrentHashMap<>();
 
   private final Listener listener = new Listener();
   private final Set<SparkContext> listening =
@@ -160,6 +161,12 @@ public final class QueryRegistry implements AutoCloseable {
     }
     claims.writeBegins();
     return claims;
+  }
+
+  /** The memory of a stream's current run, which ends with that run. */
+  public RunMemory memoryOf(StreamingQuery stream, SparkContext context) {
+    listenToExecutors(context);
+    return memoryByRun.computeIfAbsent(stream.runId(), run -> new RunMemory(clock()));
   }
 
   /** Registers a write, and follows its stream if it has one. Call this on the write's thread. */
@@ -401,6 +408,7 @@ public final class QueryRegistry implements AutoCloseable {
             .ifPresent(watch -> loop.post(state -> state.streamRestarted(watch.query)));
       } else if (event instanceof StreamingQueryListener.QueryTerminatedEvent end) {
         claimsByRun.remove(end.runId());
+        memoryByRun.remove(end.runId());
         watchOf(end.id().toString(), end.runId())
             .filter(watch -> !watch.ended)
             .ifPresent(watch -> watch.end(FailureCause.trace(end.json())));
@@ -428,6 +436,7 @@ public final class QueryRegistry implements AutoCloseable {
       }
       watches.forEach(watch -> watch.ended = true);
       claimsByRun.clear();
+      memoryByRun.clear();
     }
   }
 

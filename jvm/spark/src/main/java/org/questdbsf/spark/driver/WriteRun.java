@@ -51,6 +51,8 @@ import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.spark.state.WriteState;
 import org.slf4j.Logger;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.driver.check.WrittenColumns;
 
 /**
  * A batch write, or a run of the streaming sink: its settings, and its events for the driver's
@@ -87,6 +89,7 @@ public final class WriteRun {
   private final QueryRegistry registry;
   private final WriteSpec.Lanes lanes;
   private final BatchLookup lookup;
+  private final WrittenColumns columns; // of the sink
   private final Map<String, TimeSpan> timesOfBatch = new HashMap<>(); // by table
   private volatile LaneSettings settings;
   @Nullable private volatile OutageGate gate;
@@ -114,6 +117,7 @@ public final class WriteRun {
     this.stream = stream;
     this.lanes = lanes;
     this.lookup = new BatchLookup(settings.config().connectSettings());
+    this.columns = new WrittenColumns(EngineContext.shared().clock());
     this.maxConnections = options().number(SfOption.MAX_CONNECTIONS).orElse(0L).intValue();
   }
 
@@ -434,6 +438,12 @@ public final class WriteRun {
     return budget;
   }
 
+  /** Fails the sink if a table, as it was just looked up, has lost a written column. */
+  public void checkColumns(TableDescription table) {
+    long now = EngineContext.shared().clock().nanoTime();
+    columns.check(settings.config().endpoints(), table, settings.plan(), now);
+  }
+
   /** The lookups before a stream's micro-batches. */
   public BatchLookup lookup() {
     return lookup;
@@ -451,7 +461,7 @@ public final class WriteRun {
         return null;
       }
       return stream != null
-          ? lookup.ask()
+          ? lookup.ask(this::checkColumns)
           : repeats ? lookup.recall(settings.plan().table()) : null;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // Spark is stopping the write

@@ -23,13 +23,12 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.StreamPlan.Grouping;
 
 /**
- * The rows of a write in {@code foreachBatch}, if they are results that later micro-batches emit
- * again: those of a stateful query in update mode or complete mode.
+ * The rows of a write in {@code foreachBatch}, if they are the results of a stateful query.
  *
- * @param complete whether the output mode is complete, and not update
+ * @param revised whether later micro-batches emit them again, as in update mode and complete mode
  * @param grouping the stream's grouping, traced through the function to the written columns
  */
-public record BatchResults(boolean complete, Optional<Grouping> grouping) {
+public record BatchResults(boolean revised, Optional<Grouping> grouping) {
 
   /** Operators that pass on each row of their one input. */
   private static final Pattern KEEPS_ROWS =
@@ -38,17 +37,14 @@ public record BatchResults(boolean complete, Optional<Grouping> grouping) {
               + "|Repartition(ByExpression)?|RebalancePartitions");
 
   /**
-   * Returns empty if the stream emits each row once, if the write has other rows or a summary of
-   * the micro-batch, or if Spark does not tell.
+   * Returns empty if the stream only passes rows on, if the write has other rows or a summary of the
+   * micro-batch, or if Spark does not tell.
    *
    * @param written the write's columns, which the catalog may have renamed by position
    */
   public static Optional<BatchResults> of(
       StreamingQuery stream, WritePlan write, StructType written) {
     OutputMode mode = Streams.outputMode(stream).orElse(OutputMode.Append());
-    if (mode.equals(OutputMode.Append())) {
-      return Optional.empty();
-    }
     return Hook.WALK.attempt(
         () -> {
           LogicalPlan query = Streams.plan(stream);
@@ -57,7 +53,7 @@ public record BatchResults(boolean complete, Optional<Grouping> grouping) {
             return null;
           }
           LogicalPlan function = ((QueryExecution) Scala.call(rows, "queryExecution")).analyzed();
-          return trace(mode.equals(OutputMode.Complete()), query, function, written).orElse(null);
+          return trace(!mode.equals(OutputMode.Append()), query, function, written).orElse(null);
         });
   }
 
@@ -67,14 +63,12 @@ public record BatchResults(boolean complete, Optional<Grouping> grouping) {
    * need not include that column, so it counts as a source of every written column.
    */
   static Optional<BatchResults> trace(
-      boolean complete, LogicalPlan query, LogicalPlan function, StructType written) {
+      boolean revised, LogicalPlan query, LogicalPlan function, StructType written) {
     Optional<Grouping> ofStream = Grouping.of(StreamPlan.streamingNodes(query), query);
     Map<Expression, Set<String>> traced = new HashMap<>();
     Set<String> narrowed = new HashSet<>();
     List<LogicalPlan> results = new ArrayList<>();
     Set<Long> definitions = new HashSet<>();
-    List<String> groups = ofStream.map(Grouping::groups).orElse(List.of());
-    boolean drops = ofStream.filter(Grouping::dropsGroups).isPresent();
     for (LogicalPlan node : Trees.nodes(function)) {
       if (holdsBatch(query, node)) {
         results.add(node);
@@ -87,7 +81,6 @@ public record BatchResults(boolean complete, Optional<Grouping> grouping) {
           : !(node instanceof Aggregate) && hasInputAmong(node, results)) {
         results.add(node);
         Grouping.traceAliases(node, traced);
-        drops |= Grouping.canDrop(node, groups, traced);
         if (node instanceof CTERelationDef definition) {
           definitions.add(definition.id());
         } else if (node instanceof Filter filter) {
@@ -108,8 +101,10 @@ public record BatchResults(boolean complete, Optional<Grouping> grouping) {
       own.addAll(Grouping.trace(columns.get(i), traced));
       sources.put(Names.fold(written.fields()[i].name()), own);
     }
-    Grouping grouping = new Grouping(groups, sources, drops);
-    return Optional.of(new BatchResults(complete, ofStream.map(known -> grouping)));
+    return Optional.of(
+        new BatchResults(
+            revised,
+            ofStream.map(known -> new Grouping(known.groups(), sources, known.dropsGroups()))));
   }
 
   /** A checkpoint or pandas hides where rows come from, so only their columns can tell. */

@@ -14,6 +14,8 @@ import org.apache.spark.sql.catalyst.plans.logical.CTERelationDef;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationRef;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.execution.LogicalRDD;
+import java.util.HashSet;
+import java.util.Set;
 
 /** Finds the columns of a query that may get other values when Spark computes the query again. */
 public final class Randomness {
@@ -50,9 +52,14 @@ public final class Randomness {
     }
   }
 
+  private static final Set<String> CLOCKS =
+      Set.of("CurrentTimestamp", "Now", "LocalTimestamp", "CurrentDate");
+
   private final Map<Long, Kind> byId = new HashMap<>(); // a missing attribute is stable
   private final Map<Long, LogicalPlan> definitions = new HashMap<>();
   private final Map<String, Kind> byName = new HashMap<>();
+  private final Set<Long> ofClock = new HashSet<>(); // attributes that read the write's own clock
+  private final Set<String> namesOfClock = new HashSet<>();
   private boolean filtersByChance;
 
   /**
@@ -63,6 +70,7 @@ public final class Randomness {
   Randomness(LogicalPlan query, @Nullable LogicalPlan stream) {
     if (stream != null) {
       Trees.nodes(stream).forEach(this::trace);
+      ofClock.clear(); // a stream's clock is the time of its micro-batch, which a retry keeps
     }
     for (LogicalPlan node : Trees.nodes(query)) {
       if (stream != null && isBatchOf(stream, node)) {
@@ -71,12 +79,32 @@ public final class Randomness {
         trace(node);
       }
     }
-    Trees.output(query).forEach(column -> byName.put(column.name(), kindOf(column)));
+    for (Attribute column : Trees.output(query)) {
+      byName.put(column.name(), kindOf(column));
+      if (stream != null && readsClock(column)) {
+        namesOfClock.add(column.name());
+      }
+    }
   }
 
   /** The kind of a column of the query's result. */
   public Kind ofColumn(String name) {
     return byName.getOrDefault(name, Kind.STABLE);
+  }
+
+  /** Whether {@code foreachBatch} computes a column from the clock, which a retry reads again. */
+  public boolean readsClock(String column) {
+    return namesOfClock.contains(column);
+  }
+
+  private boolean readsClock(Expression value) {
+    if (value instanceof Attribute column) {
+      return ofClock.contains(column.exprId().id());
+    }
+    // The clock may be in another field of a struct.
+    return CLOCKS.contains(value.nodeName())
+        || (!(value instanceof GetStructField)
+            && Trees.children(value).stream().anyMatch(this::readsClock));
   }
 
   /** Whether a random condition selects the rows. */
@@ -110,6 +138,9 @@ public final class Randomness {
       Kind kind = Kind.CONSTANT;
       for (List<Attribute> source : sources) {
         kind = kind.and(kindOf(source.get(i)));
+        if (readsClock(source.get(i))) {
+          ofClock.add(columns.get(i).exprId().id());
+        }
       }
       byId.put(columns.get(i).exprId().id(), kind);
     }
@@ -123,6 +154,9 @@ public final class Randomness {
       if (expression instanceof Alias alias) {
         // An outer join or a union can make a constant column differ among rows.
         byId.put(alias.exprId().id(), kind.isRepeatable() ? Kind.STABLE : kind);
+        if (readsClock(alias)) {
+          ofClock.add(alias.exprId().id());
+        }
       }
     }
     filtersByChance |= node.nodeName().equals("Filter") && ofAll.varies();

@@ -23,6 +23,8 @@ import org.apache.spark.sql.catalyst.plans.logical.Filter;
 import org.apache.spark.sql.catalyst.plans.logical.Join;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.questdbsf.qwp.Names;
+import java.util.LinkedHashMap;
+import org.apache.spark.sql.streaming.StreamingQuery;
 
 /**
  * What is known of a streaming query.
@@ -110,7 +112,8 @@ public record StreamPlan(
   /**
    * How the columns of a stream follow from the grouping of its last aggregation.
    *
-   * @param groups the expressions that it groups by, as the user would call them
+   * @param groups the expressions that it groups by, as the user would call them, without those
+   *     that follow from the others
    * @param sources for each column that can be traced, the groups that it is computed from
    * @param dropsGroups whether a group that had a result may later have none, because a filter on
    *     an aggregated value or a limit follows
@@ -123,14 +126,29 @@ public record StreamPlan(
     /** Beside {@link #CHANGING}: it changes with the group's rows, and not only with the clock. */
     static final String AGGREGATED = "(the rows of the group)";
 
-    /** Beside {@link #AGGREGATED}: it is a count itself, which only grows. */
-    private static final String GROWS = "(a count)";
+    /** Beside {@link #AGGREGATED}: it is a count or a maximum itself, which only grows. */
+    private static final String GROWS = "(only grows)";
+
+    /** Beside {@link #AGGREGATED}: it is a minimum itself, which only shrinks. */
+    private static final String SHRINKS = "(only shrinks)";
+
+    /** Beside {@link #AGGREGATED}: a later row can turn it into NaN. */
+    private static final String MAY_BE_NAN = "(may become NaN)";
 
     /** Beside {@link #AGGREGATED}: once it has a value, it always has one. */
     private static final String STAYS = "(never null again)";
 
     /** Among a column's sources: a joined table or the user's code, which may hold any group. */
     static final String UNTRACED = "(not traced)";
+
+    /** The grouping of a running stream's last aggregation, in any output mode. */
+    public static Optional<Grouping> of(StreamingQuery stream) {
+      return Hook.WALK.attempt(
+          () -> {
+            LogicalPlan query = Streams.plan(stream);
+            return of(streamingNodes(query), query).orElse(null);
+          });
+    }
 
     /** Whether a column can differ between two results of one group. */
     public boolean changes(String column) {
@@ -155,25 +173,29 @@ public record StreamPlan(
     /** Takes the streaming nodes of a query, each after its inputs. */
     static Optional<Grouping> of(List<LogicalPlan> nodes, LogicalPlan query) {
       Map<Expression, Set<String>> traced = new HashMap<>();
-      List<String> groups = null;
+      Map<String, Expression> groups = null;
       boolean drops = false;
+      Dependencies dependencies = new Dependencies();
       for (LogicalPlan node : nodes) {
+        dependencies.add(node, nodes);
         if (node instanceof Aggregate) {
           traced.clear();
           drops = false;
-          groups = new ArrayList<>();
+          groups = new LinkedHashMap<>();
           for (Expression group :
               Scala.list(Scala.arguments(node).toList().get(0), Expression.class)) {
             if (!group.foldable()) {
               String name = nameOf(group, node);
-              groups.add(name);
+              groups.put(name, group);
               traced.put(group.canonicalized(), Set.of(name));
             }
           }
+          groups.remove("spark_grouping_id"); // of a ROLLUP or a CUBE
         }
         if (groups != null) {
+          removeImplied(groups, dependencies);
           traceAliases(node, traced);
-          drops |= canDrop(node, groups, traced);
+          drops |= canDrop(node, groups.keySet(), traced);
         }
       }
       Map<String, Set<String>> sources = new HashMap<>();
@@ -182,12 +204,22 @@ public record StreamPlan(
       }
       return groups == null
           ? Optional.empty()
-          : Optional.of(new Grouping(List.copyOf(groups), Map.copyOf(sources), drops));
+          : Optional.of(new Grouping(List.copyOf(groups.keySet()), Map.copyOf(sources), drops));
+    }
+
+    /** A grouping column that follows from the others tells no groups apart. */
+    private static void removeImplied(Map<String, Expression> groups, Dependencies dependencies) {
+      for (String name : List.copyOf(groups.keySet())) {
+        Map<String, Expression> others = new HashMap<>(groups);
+        if (dependencies.follows(others.remove(name), others.values())) {
+          groups.remove(name);
+        }
+      }
     }
 
     /** Whether a node may pass on one result of a group, and hold back a later one. */
-    static boolean canDrop(
-        LogicalPlan node, List<String> groups, Map<Expression, Set<String>> traced) {
+    private static boolean canDrop(
+        LogicalPlan node, Set<String> groups, Map<Expression, Set<String>> traced) {
       if (node.nodeName().matches("GlobalLimit|Offset")) {
         return !groups.isEmpty(); // otherwise there is only one row
       }
@@ -205,13 +237,27 @@ public record StreamPlan(
       List<Expression> parts = Trees.children(condition);
       return switch (condition.nodeName()) {
         case "And", "Or" -> parts.stream().anyMatch(part -> canTurnFalse(part, traced));
-        case "IsNotNull", "AtLeastNNonNulls" ->
-            parts.stream().anyMatch(part -> isAggregatedWithout(STAYS, part, traced));
-        case "GreaterThan", "GreaterThanOrEqual" ->
-            isAggregatedWithout(GROWS, parts.get(0), traced)
-                || trace(parts.get(1), traced).contains(AGGREGATED);
+        case "IsNotNull" -> isAggregatedWithout(STAYS, parts.get(0), traced);
+        case "AtLeastNNonNulls" -> // dropna, which also drops NaN
+            parts.stream()
+                .anyMatch(
+                    part ->
+                        isAggregatedWithout(STAYS, part, traced)
+                            || trace(part, traced).contains(MAY_BE_NAN));
+        case "GreaterThan", "GreaterThanOrEqual" -> canCross(parts.get(0), parts.get(1), traced);
+        case "LessThan", "LessThanOrEqual" -> canCross(parts.get(1), parts.get(0), traced);
         default -> trace(condition, traced).contains(AGGREGATED);
       };
+    }
+
+    /** Whether the larger of two values can become the smaller. */
+    private static boolean canCross(
+        Expression larger, Expression smaller, Map<Expression, Set<String>> traced) {
+      Set<String> above = trace(larger, traced);
+      Set<String> below = trace(smaller, traced);
+      return (above.contains(AGGREGATED) || below.contains(AGGREGATED))
+          && ((above.contains(CHANGING) && !above.contains(GROWS))
+              || (below.contains(CHANGING) && !below.contains(SHRINKS)));
     }
 
     private static boolean isAggregatedWithout(
@@ -246,18 +292,31 @@ public record StreamPlan(
       } else if (expression instanceof Attribute) {
         return Set.of(UNTRACED);
       } else if (expression instanceof AggregateExpression) {
-        return switch (parts.get(0).nodeName()) {
-          case "Count" -> Set.of(CHANGING, AGGREGATED, STAYS, GROWS);
-          case "Sum", "Average", "Min", "Max" -> Set.of(CHANGING, AGGREGATED, STAYS);
-          default -> Set.of(CHANGING, AGGREGATED);
-        };
+        return ofAggregate(parts.get(0));
       } else if (parts.isEmpty() && !(expression instanceof Literal)) { // the clock, or chance
         return Set.of(CHANGING);
       }
       return parts.stream()
           .flatMap(part -> trace(part, traced).stream())
-          .filter(source -> !source.equals(GROWS) && !source.equals(STAYS))
+          .filter(source -> !Set.of(GROWS, SHRINKS, STAYS).contains(source))
           .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static Set<String> ofAggregate(Expression function) {
+      Set<String> sources = new HashSet<>(Set.of(CHANGING, AGGREGATED));
+      sources.addAll(
+          switch (function.nodeName()) {
+            case "Count", "Max" -> Set.of(STAYS, GROWS);
+            case "Min" -> Set.of(STAYS, SHRINKS);
+            case "Sum", "Average" -> Set.of(STAYS);
+            default -> Set.<String>of();
+          });
+      // Spark orders NaN above all numbers, so it never replaces a minimum.
+      if (function.nodeName().matches("Sum|Average|Max")
+          && Trees.children(function).get(0).dataType().typeName().matches("float|double")) {
+        sources.add(MAY_BE_NAN);
+      }
+      return sources;
     }
   }
 }

@@ -153,11 +153,12 @@ public final class LedgerFiles implements LedgerStorage {
   }
 
   /**
-   * Tells a copied checkpoint from a moved one: after a copy, the query still has a separate ledger
-   * at its former location. Returns true if that cannot be checked.
+   * Tells a copied checkpoint from a moved one: after a copy, the query still has a separate
+   * checkpoint at its former location. Returns true if that cannot be checked.
+   *
+   * @param text what only this checkpoint has in its file {@code name}
    */
-  @Override
-  public boolean mayBeCopyOf(String formerLocation, String queryId) {
+  boolean mayBeCopyOf(String formerLocation, String queryId, String name, String text) {
     try {
       String authority = new Path(formerLocation).toUri().getAuthority();
       boolean isOnOtherCluster =
@@ -165,13 +166,21 @@ public final class LedgerFiles implements LedgerStorage {
       if (isOnOtherCluster) {
         return true; // not checked: a cluster that is gone could take minutes to time out
       }
-      // The former location may be just another path to this checkpoint. The ledger read from
-      // there then holds the current location, which this run has just saved.
-      Stored original = new LedgerFiles(formerLocation, conf).load(queryId).newest();
-      return original != null && !location().equals(original.location());
+      LedgerFiles former = new LedgerFiles(formerLocation, conf);
+      return former.isOfQuery(queryId) && !former.readText(name).equals(Optional.of(text));
     } catch (IOException | RuntimeException e) {
       LOG.debug("Cannot tell whether the checkpoint was moved or copied.", e);
       return true;
+    }
+  }
+
+  private boolean isOfQuery(String queryId) throws IOException {
+    Path metadata = new Path(checkpoint, "metadata");
+    if (!files.exists(metadata)) {
+      return false;
+    }
+    try (InputStream in = files.open(metadata)) {
+      return new String(in.readNBytes(MAX_BYTES), UTF_8).contains(queryId);
     }
   }
 

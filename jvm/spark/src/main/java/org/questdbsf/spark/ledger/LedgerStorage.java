@@ -21,8 +21,8 @@ public interface LedgerStorage {
    * @param slots the directories in which the run's executors keep unacknowledged rows
    * @param unfound such directories of earlier runs that no executor has seen since; they may still
    *     hold rows
-   * @param location where the checkpoint was when this was saved; null if written by connector
-   *     version 0.6.0
+   * @param location where the checkpoint was when this was saved, or when it first had {@code
+   *     attempts}; null if written by connector version 0.6.0
    * @param attempts what the latest batches of {@code exactly_once} wrote; null if written by
    *     connector version 0.6.0
    */
@@ -97,14 +97,6 @@ public interface LedgerStorage {
   /** The checkpoint's address, without any password. */
   default String location() {
     return toString();
-  }
-
-  /**
-   * Whether this checkpoint may have been copied rather than moved: a separate checkpoint of this
-   * query may still exist at {@code location}.
-   */
-  default boolean mayBeCopyOf(String location, String query) {
-    return false;
   }
 
   /** A file's path as messages display it. */

@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.ledger.KeeperTasks.DebouncedTask;
+import javax.annotation.Nullable;
 
 /**
  * Loads and saves the files of a stream's {@linkplain org.questdbsf.spark ledger}, which hold the
@@ -29,6 +30,7 @@ final class LedgerSync {
   private final Runnable onFirstBatchKnown;
   private final LedgerCopies copies; // the ledger has two files, and each save writes one
   private final DebouncedTask backgroundSync;
+  @Nullable private String locationOfIds; // kept for RowIdOwners, which may look after a save
 
   LedgerSync(
       String queryId,
@@ -93,7 +95,6 @@ final class LedgerSync {
         save();
         retries.saved(onStreamThread);
       }
-      rowIdCheck.warnIfCheckpointCopied(queryId, run.firstBatch());
       return true;
     } catch (IOException | RuntimeException e) {
       boolean shouldRetry = retries.failed(e, onStreamThread, run.hasEnded());
@@ -113,6 +114,7 @@ final class LedgerSync {
     if (stored != null) {
       copies.resume(stored);
       rowIdCheck.resume(stored);
+      locationOfIds = rowIdCheck.attempts().isEmpty() ? null : stored.location();
     }
     warnIfMissingOrDamaged(found, startBatch);
     // Before the first save, needsStreamThread() means that an earlier try to load has failed.
@@ -144,7 +146,7 @@ final class LedgerSync {
             records.slots(),
             records.unfound(),
             records.alarms(),
-            files.location(),
+            locationOfIds == null ? files.location() : locationOfIds,
             rowIdCheck.attempts());
     copies.save(content, run.hasEnded());
   }

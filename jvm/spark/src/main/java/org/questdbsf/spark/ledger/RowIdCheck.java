@@ -90,12 +90,6 @@ final class RowIdCheck {
   /** The tables that this run has written to while repeating {@link #lastOfEarlierRuns}. */
   private final Set<String> repeatedTables = new HashSet<>();
 
-  /**
-   * The ledger's previous path, if the checkpoint was moved or copied. {@link
-   * #warnIfCheckpointCopied} clears it.
-   */
-  @Nullable private String formerLocation;
-
   /** The last batch that an earlier run has attempted, or -1. */
   private long lastOfEarlierRuns = -1;
 
@@ -128,7 +122,6 @@ final class RowIdCheck {
         .forEach(attempt -> attempts.put(attempt.batch(), attempt));
     long lastDeliveredBatch = stored.undelivered() - 1;
     lastOfEarlierRuns = attempts.isEmpty() ? lastDeliveredBatch : attempts.lastKey();
-    formerLocation = files.location().equals(stored.location()) ? null : stored.location();
   }
 
   /** Queues a batch for the check. Call this at the batch's start, and again with its rows. */
@@ -288,21 +281,6 @@ final class RowIdCheck {
               "exactly_once no longer holds for %s: batch %s has come back with %s. Rows may be duplicated, or replace other rows with the same timestamp. Once the stream has caught up, stop it, recompute all rows in the time range of those batches, and overwrite only that range, as questdb-sf manual overwriting shows."
                   .formatted(batches, batch, change)));
     }
-  }
-
-  /** Warns of a copied checkpoint. The ledger must have been saved in its new place. */
-  void warnIfCheckpointCopied(String query, long firstBatch) {
-    if (!isOn) {
-      return; // a later write in foreachBatch may still turn the check on
-    }
-    if (formerLocation != null && files.mayBeCopyOf(formerLocation, query)) {
-      warnings.accept(
-          new Warning(
-              WarningCode.CHECKPOINT_COPIED,
-              "exactly_once may not hold from micro-batch %s on: the checkpoint %s is a copy of %s, and both generate the same row IDs. If both streams write to one table, their rows replace or duplicate each other. In that case, give one stream a new checkpoint, and overwrite only the time range written since the copy, as questdb-sf manual overwriting shows. If the original has not run since the copy and never will, do nothing."
-                  .formatted(firstBatch, files.location(), formerLocation)));
-    }
-    formerLocation = null;
   }
 
   List<Attempt> attempts() {

@@ -29,10 +29,6 @@ final class RunState {
     firstBatch.compareAndSet(UNKNOWN_BATCH, batch);
   }
 
-  long firstBatch() {
-    return firstBatch.get();
-  }
-
   void markLoaded() {
     loaded = true;
   }

@@ -29,6 +29,7 @@
  *       {@code RowIdCheck} warns when a batch of {@code exactly_once} comes back with other rows.
  *   <li>{@code RemovalCheck} warns when a repeated batch may bring back deleted rows. It alone runs
  *       on the stream's thread, and has a file of its own.
+ *   <li>{@code RowIdOwners} rejects a copied checkpoint, before a run's first row IDs.
  *   <li>{@code LedgerSync} loads and saves the ledger. {@code LedgerFiles} stores it, {@code
  *       LedgerCopies} knows which copy is due, and {@code StorageRetries} times its retries.
  * </ul>

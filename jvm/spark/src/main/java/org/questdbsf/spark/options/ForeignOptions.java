@@ -470,10 +470,8 @@ public final class ForeignOptions {
     }
   }
 
-  /** A table that exists ignores {@code dedup_keys}, and without keys would store rows twice. */
   private static void keys(OptionDraft draft, String value) {
     draft.offer("dedup_keys", value);
-    draft.offer("require_dedup", "on");
   }
 
   private static void upsert(OptionDraft draft, String value) {

@@ -200,7 +200,8 @@ public enum SfOption {
       null,
       Where.CREATE_TABLE,
       "Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition"
-          + " to the designated timestamp. Default: update_keys."),
+          + " to the designated timestamp. An existing table must have the same keys. Default:"
+          + " update_keys."),
   ON_MISSING_TABLE(
       oneOf("fail", "create"),
       null,

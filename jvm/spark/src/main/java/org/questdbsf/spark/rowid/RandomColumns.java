@@ -2,22 +2,18 @@ package org.questdbsf.spark.rowid;
 
 import java.io.Serializable;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.Randomness;
 import org.questdbsf.spark.internals.Randomness.Kind;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
 
 /**
  * The columns that must not decide a row's id, because a retry gives them other values.
@@ -28,35 +24,41 @@ import org.questdbsf.spark.plan.FlatSchema;
  * or if rows of the first attempt may arrive late, from {@code sf_dir}.
  *
  * @param names as the table has them
- * @param doubt why a retry may give other ids all the same
+ * @param fault why a retry gives other ids all the same, with the fix
  */
-public record RandomColumns(Set<String> names, @Nullable String doubt) implements Serializable {
+public record RandomColumns(Set<String> names, @Nullable String fault) implements Serializable {
   public static final RandomColumns NONE = new RandomColumns(Set.of(), null);
+
+  private static final String USE_INPUT =
+      ". Compute the value from the input alone, for example with xxhash64.";
 
   /** Takes null for a plan that Spark does not show. */
   static RandomColumns of(FlatSchema flat, StructType frame, @Nullable Randomness plan) {
-    boolean swapsHarm = swapsHarm(flat.options());
     if (plan == null) {
-      return new RandomColumns(
-          Set.of(), swapsHarm ? "Spark does not tell whether a column is random" : null);
+      return NONE;
     }
+    boolean swapsHarm = swapsHarm(flat.options());
     IdColumns columns = new IdColumns(flat);
     Set<String> names = new HashSet<>();
-    String doubt = plan.filtersByChance() ? "a filter selects the rows at random" : null;
+    String fault = plan.filtersByChance() ? "a filter selects the rows at random" + USE_INPUT : null;
     for (var column :
         Stream.concat(columns.sorted().stream(), columns.unsorted().stream()).toList()) {
       String name = column.field().name();
-      Kind kind = plan.ofColumn(Expressions.column(column.path().apply(frame)).fieldNames()[0]);
+      String source = Expressions.column(column.path().apply(frame)).fieldNames()[0];
+      Kind kind = plan.ofColumn(source);
       boolean placesRow = columns.group().contains(column) || column.equals(columns.tableName());
-      boolean maySwapRows = kind == Kind.MIXED || kind == Kind.DOUBTFUL;
       if (kind.varies()) {
         names.add(name);
       }
-      if ((placesRow && kind.varies()) || (maySwapRows && swapsHarm)) {
-        doubt = "column '%s' depends on a random or nondeterministic function".formatted(name);
+      if ((placesRow && kind.varies()) || (kind == Kind.MIXED && swapsHarm)) {
+        fault = "column '%s' depends on a random function".formatted(name) + USE_INPUT;
+      } else if (placesRow && plan.readsClock(source)) {
+        fault =
+            "foreachBatch computes column '%s' from the clock. Compute the column on the stream instead, before writeStream, as in withColumn(\"%s\", current_timestamp()). Spark then keeps the value when it repeats a micro-batch."
+                .formatted(name, source);
       }
     }
-    return new RandomColumns(names, doubt);
+    return new RandomColumns(names, fault);
   }
 
   private static boolean swapsHarm(SfOptions options) {
@@ -66,20 +68,14 @@ public record RandomColumns(Set<String> names, @Nullable String doubt) implement
         || options.commitOn().onDisk();
   }
 
-  /** Warns of the doubt once for a stream and its target. */
-  public void warn(WriteRun run) {
-    String target = run.options().target();
-    List<String> subject = List.of(run.shownAs(), target);
-    if (doubt != null && EngineContext.shared().warnOnce().isFirst(RandomColumns.class, subject)) {
-      QueryRegistry.shared()
-          .warn(
-              run,
-              new Warning(
-                  WarningCode.ROW_ID_NONDETERMINISTIC,
-                  ("exactly_once may not hold for %s: %s. A repeated micro-batch may then store"
-                          + " rows twice, or replace other rows of the same time. Compute the value"
-                          + " from the input alone, for example with xxhash64.")
-                      .formatted(target, doubt)));
+  /** Rejects a write whose retry is known to get other ids. */
+  public void check(SfOptions options) {
+    if (fault != null && !options.allowed().lifts(ErrorCode.ROW_ID_NONDETERMINISTIC)) {
+      throw Allowed.rejection(
+          ErrorCode.ROW_ID_NONDETERMINISTIC,
+          "exactly_once=on cannot hold for %s, where a repeated micro-batch would duplicate or replace rows: %s"
+              .formatted(options.target(), fault),
+          "To accept that risk");
     }
   }
 }

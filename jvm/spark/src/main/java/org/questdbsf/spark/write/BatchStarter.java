@@ -17,6 +17,9 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.spark.driver.check.MicroBatches;
+import java.util.Optional;
+import org.apache.spark.sql.streaming.StreamingQuery;
 
 /**
  * Checks a batch write against the rules of its save mode, and creates its run.
@@ -24,7 +27,11 @@ import org.questdbsf.staged.request.Replaced;
  * @param loadedAt see {@link SfWrite#loadedAt}
  */
 record BatchStarter(
-    WriteRequest request, WriteChecks checks, WriteStaging staging, @Nullable Long loadedAt) {
+    WriteRequest request,
+    WriteChecks checks,
+    WriteStaging staging,
+    @Nullable Long loadedAt,
+    @Nullable Arrangement arrangement) {
 
   WriteRun start() {
     return SinkException.raised(
@@ -43,11 +50,15 @@ record BatchStarter(
       check.asOf(loadedAt);
     }
     boolean appends = !replaces(); // ask now, because the checks stage an atomic append
+    StreamRules rules = new StreamRules(request, check, arrangement);
+    Optional<StreamingQuery> stream =
+        appends ? MicroBatches.streamAt(MicroBatches.owningBatch()) : Optional.empty();
+    check.alsoCheck(() -> stream.ifPresent(rules::ofAppend));
     Checked checked = checks.ofBatch(check, registry.nextRunNumber());
+    stream.filter(any -> check.isMissing()).ifPresent(rules::created);
     WriteRun run = request.table().newRun(checked.settings(), null);
     List<Warning> warnings = new ArrayList<>(checked.warnings());
     if (appends) {
-      warnings.addAll(check.foreachBatchWarnings(request.plan(), request.schema()));
       CopiedIds.warning(request, checked.settings()).ifPresent(warnings::add);
     }
     if (!appends && replacesAllRows()) {

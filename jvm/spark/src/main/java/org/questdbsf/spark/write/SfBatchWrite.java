@@ -80,9 +80,6 @@ final class SfBatchWrite implements BatchWrite {
     } else {
       run.omitted().ifPresent(OmittedColumns::beforeAppend);
     }
-    if (arrangement != null) {
-      arrangement.random().warn(run);
-    }
     run.checkRemovals();
     run.awaitViewCheck();
     ConnectionBudget budget = run.budget(info.numPartitions());

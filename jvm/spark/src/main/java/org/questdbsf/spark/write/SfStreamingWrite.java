@@ -44,9 +44,6 @@ record SfStreamingWrite(
 
   private StreamingDataWriterFactory writerFactory(PhysicalWriteInfo info) {
     run.batchBegins(context);
-    if (arrangement != null) {
-      arrangement.random().warn(run);
-    }
     exact.identify();
     run.gate().enter();
     run.checkRemovals();

@@ -67,7 +67,7 @@ public final class SfWrite implements SinkWrite {
   @Override
   public BatchWrite toBatch() {
     if (batch == null) {
-      WriteRun run = new BatchStarter(request, checks, staging, loadedAt).start();
+      WriteRun run = new BatchStarter(request, checks, staging, loadedAt, arrangement).start();
       batch =
           new SfBatchWrite(
               request.table().session(),
@@ -84,7 +84,7 @@ public final class SfWrite implements SinkWrite {
 
   @Override
   public StreamingWrite toStreaming() {
-    WriteRun run = new StreamStarter(request, checks).runOfBatch();
+    WriteRun run = new StreamStarter(request, checks, arrangement).runOfBatch();
     TaskResults results = new TaskResults(request.context());
     return new SfStreamingWrite(
         request.context(),

@@ -12,7 +12,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.ui.QuestDbTab;
 
 /** Finds the run of a micro-batch. The first micro-batch checks the stream and begins that run. */
-record StreamStarter(WriteRequest request, WriteChecks checks) {
+record StreamStarter(WriteRequest request, WriteChecks checks, @Nullable Arrangement arrangement) {
 
   WriteRun runOfBatch() {
     return SinkException.raisedInQuery(
@@ -33,20 +33,19 @@ record StreamStarter(WriteRequest request, WriteChecks checks) {
     QueryRegistry registry = QueryRegistry.shared();
     SfTable table = request.table();
     StartCheck check = new StartCheck(table.options(), request.schema(), true, request.queryId());
+    check.alsoCheck(new StreamRules(request, check, arrangement)::ofSink);
     long number = known == null ? registry.nextRunNumber() : known.settings().run();
     Checked checked = checks.ofStream(check, number, known == null);
     WriteRun run =
         known == null ? table.newRun(checked.settings(), table.stream(request.queryId())) : known;
     run.complete(checked.settings());
+    check.table().ifPresent(run::checkColumns);
     if (known == null) {
       registry.register(table.session(), run);
     }
     check.connectFailure().ifPresent(run::unreachableAtStart);
     run.warnAtStart(checked.warnings());
     run.begin();
-    check
-        .streamWarnings(table.session(), request.plan().stream())
-        .forEach(warning -> registry.warn(run, warning));
     CopiedIds.warning(request, checked.settings())
         .ifPresent(warning -> registry.warn(run, warning));
     run.openGate(table.session()).watch();

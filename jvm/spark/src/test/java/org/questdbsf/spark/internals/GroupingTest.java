@@ -1,14 +1,12 @@
 package org.questdbsf.spark.internals;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.List;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +24,7 @@ class GroupingTest {
         .createOrReplaceTempView("grouping_input");
     means =
         sql("SELECT ts, k, avg(v) m, count(*) n FROM grouping_input WHERE v > 0 GROUP BY ts, k");
+    means.createOrReplaceTempView("grouping_means");
   }
 
   private static Dataset<Row> sql(String query) {
@@ -36,9 +35,13 @@ class GroupingTest {
     return rows.queryExecution().analyzed();
   }
 
-  private static boolean dropsGroups(Dataset<Row> stream) {
+  private static Grouping groupingOf(Dataset<Row> stream) {
     LogicalPlan query = plan(stream);
-    return Grouping.of(StreamPlan.streamingNodes(query), query).orElseThrow().dropsGroups();
+    return Grouping.of(StreamPlan.streamingNodes(query), query).orElseThrow();
+  }
+
+  private static boolean dropsGroups(Dataset<Row> stream) {
+    return groupingOf(stream).dropsGroups();
   }
 
   @ParameterizedTest
@@ -65,18 +68,8 @@ class GroupingTest {
         "false; SELECT * FROM means LEFT JOIN range(3) ON m > id",
         "false; SELECT * FROM means JOIN (SELECT * FROM range(9) LIMIT 3) ON k = id"
       })
-  void findsWhatDropsAGroupInTheStreamOrInItsFunction(boolean drops, String query) {
-    String text = query.replace("means", "grouping_means");
-    means.createOrReplaceTempView("grouping_means");
-    assertEquals(drops, dropsGroups(sql(text)), "in the stream");
-
-    TestSpark.SESSION
-        .createDataFrame(List.<Row>of(), means.schema())
-        .createOrReplaceTempView("grouping_means");
-    Dataset<Row> written = sql(text);
-    BatchResults results =
-        BatchResults.trace(true, plan(means), plan(written), written.schema()).orElseThrow();
-    assertEquals(drops, results.grouping().orElseThrow().dropsGroups(), "in the function");
+  void findsWhatDropsAGroup(boolean drops, String query) {
+    assertEquals(drops, dropsGroups(sql(query.replace("means", "grouping_means"))));
   }
 
   @ParameterizedTest
@@ -86,6 +79,10 @@ class GroupingTest {
         "true;  SELECT k FROM grouping_input GROUP BY k HAVING avg(v) > 50",
         "true;  SELECT k FROM grouping_input GROUP BY k HAVING last(v) IS NOT NULL",
         "false; SELECT k FROM grouping_input GROUP BY k HAVING count(*) > 5",
+        "false; SELECT k FROM grouping_input GROUP BY k HAVING max(v) > 5 OR min(v) <= 0",
+        "true;  SELECT k FROM grouping_input GROUP BY k HAVING max(v) < 5",
+        "true;  SELECT k FROM grouping_input GROUP BY k HAVING min(v) > 5",
+        "true;  SELECT k FROM grouping_input GROUP BY k HAVING max(ts) > now()",
         "false; SELECT k, avg(v) FROM grouping_input GROUP BY k HAVING k > 0",
         "false; SELECT k, avg(v) FROM (SELECT * FROM grouping_input LIMIT 9) GROUP BY k",
         "false; SELECT avg(v) FROM grouping_input LIMIT 1"
@@ -94,8 +91,31 @@ class GroupingTest {
     assertEquals(drops, dropsGroups(sql(query)));
   }
 
-  @Test
-  void dropnaKeepsAGroupThatHasHadValues() {
-    assertFalse(dropsGroups(means.na().drop()));
+  @ParameterizedTest
+  @CsvSource({"false, avg(v)", "false, min(v / 2)", "true, avg(v / 2)", "true, max(v / 2)"})
+  void dropnaDropsOnlyAGroupThatCanBecomeNan(boolean drops, String value) {
+    String query = "SELECT k, %s a FROM grouping_input GROUP BY k".formatted(value);
+    assertEquals(drops, dropsGroups(sql(query).na().drop()));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "[x]; (SELECT k, v x FROM input)",
+        "[];  (SELECT k, k % 2 x FROM input)",
+        "[x]; (SELECT k, k + rand() x FROM input)",
+        "[];  (SELECT k, 'one' x FROM input)",
+        "[x]; (SELECT k, 'one' x FROM input UNION ALL SELECT k, 'two' FROM input)",
+        "[];  (SELECT k, v x FROM input) WHERE x = 1L AND k > 0",
+        "[x]; (SELECT k, v x FROM input) WHERE x = 1L OR k > 0",
+        "[];  input JOIN (SELECT id, id * 2 x FROM range(3)) ON k = id",
+        "[x]; input JOIN (SELECT id, id * 2 x FROM range(3)) ON v = id",
+        "[x]; input CROSS JOIN (SELECT id x FROM range(3))"
+      })
+  void theKeysNeedNoGroupThatFollowsFromThem(String missing, String from) {
+    String query = "SELECT k, x, count(*) FROM %s GROUP BY k, x".formatted(from);
+    Grouping grouping = groupingOf(sql(query.replace("input", "grouping_input")));
+    assertEquals(missing, grouping.missingFrom(List.of("k")).toString());
   }
 }

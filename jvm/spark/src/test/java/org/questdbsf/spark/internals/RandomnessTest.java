@@ -50,6 +50,22 @@ class RandomnessTest {
     assertEquals(kind, of(sql).ofColumn("c"));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "true;  SELECT current_timestamp() c",
+        "true;  WITH w AS (SELECT now() t) SELECT date_trunc('hour', t) c FROM w",
+        "true;  SELECT timestamp_seconds(0) c UNION ALL SELECT timestamp_seconds(unix_timestamp())",
+        "false; SELECT now() t, timestamp_seconds(id) c FROM range(1) WHERE now() IS NOT NULL"
+      })
+  void findsTheClockOfAFunctionButNotThatOfAStream(boolean reads, String sql) {
+    var query = TestSpark.SESSION.sql(sql).queryExecution().analyzed();
+    var stream = TestSpark.SESSION.sql("SELECT 1").queryExecution().analyzed();
+    assertEquals(reads, new Randomness(query, stream).readsClock("c"));
+    assertFalse(of(sql).readsClock("c"));
+  }
+
   @Test
   void findsARandomFilter() {
     assertTrue(

@@ -352,23 +352,6 @@ class LedgerKeeperTest {
     assertWarned(WarningCode.EXACTLY_ONCE_BROKEN, warning);
   }
 
-  @ParameterizedTest
-  @CsvSource({"move,", "link,", "copy, from micro-batch 4 on"})
-  void onlyACopyOfACheckpointIsWarnedOf(String how, String warning, @TempDir Path other)
-      throws Exception {
-    Path target = other.resolve("new place");
-    if (how.equals("link")) {
-      Files.createSymbolicLink(target, checkpoint);
-    } else {
-      Configuration conf = new Configuration();
-      var to = new org.apache.hadoop.fs.Path(target.toString());
-      FileUtil.copy(checkpoint.toFile(), FileSystem.getLocal(conf), to, how.equals("move"), conf);
-    }
-    checkpoint = target;
-    start();
-    assertWarned(WarningCode.CHECKPOINT_COPIED, warning);
-  }
-
   @Test
   void aCheckpointThatWasDeletedIsNotMadeAgain() throws Exception {
     start();

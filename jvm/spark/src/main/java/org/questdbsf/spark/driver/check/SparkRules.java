@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver.check;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -17,7 +16,6 @@ import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
-import org.questdbsf.spark.internals.StreamPlan.Grouping;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.Streams.CheckpointKind;
 import org.questdbsf.spark.options.CommitOn;
@@ -38,11 +36,6 @@ public final class SparkRules {
   private static final String APPEND_INSTEAD =
       " Or, if the query has a watermark, use outputMode(\"append\"), which writes each result when"
           + " it is final.";
-
-  /** The fix for filtered results in update mode. The old table may already have outdated rows. */
-  static final String FILTER_ON_READ =
-      "Remove the filter or limit from the stream, and apply it when you read the table. Start with"
-          + " a new table and a new checkpoint, because the old table may already be outdated.";
 
   /** The folder of a session's jars, for a Spark that does not tell the session's id. */
   private static final Pattern OF_ANY_SESSION = Pattern.compile("/[-\\p{XDigit}]{36}/jars/");
@@ -265,101 +258,19 @@ public final class SparkRules {
                 .formatted(options.target(), Cures.useRowIds(options, false))));
   }
 
-  /** The warnings for the aggregation of a stream in update mode. */
-  static List<Warning> groupingWarnings(SfOptions options, StreamPlan stream, List<String> keys) {
-    List<Warning> found = new ArrayList<>();
-    stream
-        .grouping()
-        .flatMap(grouping -> keysWarning(options, grouping, keys))
-        .ifPresent(found::add);
-    stream
-        .grouping()
-        .filter(grouping -> stream.updateMode() == Answer.YES)
-        .flatMap(grouping -> filterWarning(options, grouping, FILTER_ON_READ))
-        .ifPresent(found::add);
-    return found;
-  }
-
-  /**
-   * The warning for update mode whose keys are not the query's grouping.
-   *
-   * @param keys the timestamp, the other keys and any table column, by their names in the frame
-   */
-  static Optional<Warning> keysWarning(SfOptions options, Grouping grouping, List<String> keys) {
-    String named =
-        options.isSet(SfOption.TABLE_COLUMN)
-            ? "timestamp, update_keys and table_column"
-            : "timestamp and update_keys";
-    return keysMismatch(grouping, keys)
-        .map(
-            effects ->
-                new Warning(
-                    WarningCode.KEYS_DIFFER_FROM_GROUPING,
-                    "%s are %s, but the query groups by %s."
-                            .formatted(named, keys, grouping.groups())
-                        + effects
-                        + " Set these options, and the table's keys, to the grouping columns, and write to a new table instead of %s. %s"
-                            .formatted(options.target(), Cures.TIMESTAMP_OF_GROUP)));
-  }
-
-  /**
-   * The warning for upserted results of which some are held back. An upsert never deletes a row.
-   *
-   * @param fix what keeps the table right in the stream's output mode
-   */
-  static Optional<Warning> filterWarning(SfOptions options, Grouping grouping, String fix) {
-    if (!grouping.dropsGroups()) {
-      return Optional.empty();
+  /** Rejects row IDs that change with each start. They derive from the checkpoint's ID. */
+  public static void checkCheckpoint(SfOptions options, StreamingQuery stream) {
+    CheckpointKind kind = Streams.checkpointKind(stream).orElse(CheckpointKind.NAMED);
+    if (kind != CheckpointKind.NAMED) {
+      throw OptionRules.missing(
+          "exactly_once=on needs a checkpoint that a restart finds, or the restart duplicates rows in %s. %s Add option(\"checkpointLocation\", \"DIRECTORY\") to writeStream, with a directory on durable storage. If earlier starts have stored the same input, also write to a new table."
+              .formatted(
+                  options.target(),
+                  kind == CheckpointKind.TEMPORARY
+                      ? "The stream has a temporary checkpoint, which Spark deletes."
+                      : "The stream has spark.sql.streaming.checkpointLocation but no queryName, so"
+                          + " Spark generates a new checkpoint for each start."));
     }
-    return Optional.of(
-        new Warning(
-            WarningCode.FILTERED_RESULTS_KEPT,
-            "The results that are upserted into %s pass a filter on an aggregated value, or a limit. When a group drops out, its outdated row stays in the table. %s"
-                .formatted(options.target(), fix)));
-  }
-
-  /** The warning for row IDs that change with each start. They derive from the checkpoint's ID. */
-  static Optional<Warning> checkpointWarning(SfOptions options, StreamingQuery stream) {
-    if (!options.on(SfOption.EXACTLY_ONCE)) {
-      return Optional.empty();
-    }
-    return Streams.checkpointKind(stream)
-        .filter(kind -> kind != CheckpointKind.NAMED)
-        .map(
-            kind ->
-                new Warning(
-                    WarningCode.CHECKPOINT_NOT_REUSED,
-                    "exactly_once=on cannot prevent duplicates in %s after a restart, which gives new row IDs to the input that it reads again. %s"
-                        .formatted(options.target(), keepCheckpoint(kind, stream))));
-  }
-
-  /** Any other checkpoint would store the rows of this start again. */
-  private static String keepCheckpoint(CheckpointKind kind, StreamingQuery stream) {
-    if (kind == CheckpointKind.TEMPORARY) {
-      return "The stream has a temporary checkpoint, which Spark deletes. Add"
-          + " option(\"checkpointLocation\", \"DIRECTORY\") to writeStream, with a directory"
-          + " on durable storage. That checkpoint starts over, so also write to a new"
-          + " table.";
-    }
-    return ("The stream has spark.sql.streaming.checkpointLocation but no queryName, so Spark"
-            + " generates a new checkpoint for each start. To continue from this one, add"
-            + " option(\"checkpointLocation\", \"%s\") to writeStream. If earlier starts have"
-            + " stored the same input, set queryName instead, and write to a new table.")
-        .formatted(Streams.checkpoint(stream).orElse("DIRECTORY"));
-  }
-
-  /** The effects of keys that are not the grouping, as sentences that each follow a space. */
-  static Optional<String> keysMismatch(Grouping grouping, List<String> keys) {
-    List<String> changing = keys.stream().filter(grouping::changes).toList();
-    List<String> missing = grouping.missingFrom(keys);
-    if (changing.isEmpty() && missing.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        (missing.isEmpty() ? "" : " Groups that differ only in " + missing + " replace each other.")
-            + (changing.isEmpty()
-                ? ""
-                : " An update that changes " + changing + " adds a row instead of replacing one."));
   }
 
   /** The warning for rows that replace each other, if the losing copy of a task may send late. */

@@ -14,7 +14,6 @@ import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.AdmissionDenied;
@@ -51,6 +50,7 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.BatchResults;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
+import org.questdbsf.spark.internals.StreamPlan.Grouping;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.Cures;
@@ -71,6 +71,7 @@ import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
+import org.questdbsf.spark.internals.Answer;
 
 /**
  * Runs on the driver before the first row of a query run: checks the options and the schema, and
@@ -88,6 +89,7 @@ public final class StartCheck {
   @Nullable private final EnclosingBatch enclosing;
   private final List<Warning> warnings = new ArrayList<>();
 
+  private Runnable queryRules = () -> {};
   private List<Warning> ofNewColumns = List.of();
   private SfOptions options;
   private SenderConfig config;
@@ -224,40 +226,71 @@ public final class StartCheck {
         ofNewColumns);
   }
 
-  /** After {@link #run}: the warnings of a stream's query and checkpoint. */
-  public List<Warning> streamWarnings(SparkSession session, StreamPlan stream) {
-    List<String> keys = inFrame(options.list(SfOption.UPDATE_KEYS));
-    List<Warning> found = new ArrayList<>(SparkRules.groupingWarnings(options, stream, keys));
-    Streams.find(session, queryId)
-        .flatMap(query -> SparkRules.checkpointWarning(options, query))
-        .ifPresent(found::add);
-    return found;
-  }
-
   /**
-   * After {@link #run}: the streaming sink's checks as warnings, if this append is part of a {@code
-   * foreachBatch}, on whichever thread.
+   * Adds rules that need the write's query. {@link #run} applies them once it has looked the table
+   * up, and before it creates the table.
    */
-  public List<Warning> foreachBatchWarnings(WritePlan write, StructType frame) {
-    StreamingQuery stream = MicroBatches.streamAt(MicroBatches.owningBatch()).orElse(null);
-    if (stream == null) {
-      return List.of();
-    }
-    var rules = new ForeachBatchRules(options, tableKeys(), enclosing != null, sparkConf());
-    List<Warning> ofWrite =
-        BatchResults.of(stream, write, frame).map(rules::ofResults).orElseGet(rules::ofRows);
-    return Stream.concat(ofWrite.stream(), SparkRules.checkpointWarning(options, stream).stream())
-        .toList();
+  public void alsoCheck(Runnable rules) {
+    queryRules = rules;
   }
 
-  /** The keys that the table has or is created with; absent if they are unknown. */
+  /** Within {@link #alsoCheck}: rejects upserts that do not fit the sink's aggregation. */
+  public void checkGrouping(StreamPlan stream, @Nullable StreamingQuery query) {
+    List<String> keys =
+        options.isSet(SfOption.UPDATE_KEYS)
+            ? inFrame(options.list(SfOption.UPDATE_KEYS))
+            : tableKeys().orElse(List.of());
+    stream
+        .grouping()
+        .or(() -> keys.isEmpty() || query == null ? Optional.empty() : Grouping.of(query))
+        .map(grouping -> new GroupingRules(options, grouping, isMissing()))
+        .ifPresent(
+            rules -> {
+              rules.checkKeys(keys, stream.updateMode() == Answer.YES);
+              if (stream.updateMode() == Answer.YES) {
+                rules.checkFilter();
+              }
+            });
+  }
+
+  /** Within {@link #alsoCheck}: applies the {@link ForeachBatchRules}, on whichever thread. */
+  public void checkForeachBatch(StreamingQuery stream, WritePlan write, StructType frame) {
+    var rules = new ForeachBatchRules(options, tableKeys(), enclosing != null, sparkConf());
+    warnings.addAll(
+        BatchResults.of(stream, write, frame)
+            .map(results -> rules.ofResults(results, isMissing()))
+            .orElseGet(rules::ofRows));
+  }
+
+  /** The table as the checks have last seen it, after any creation. */
+  public Optional<TableDescription> table() {
+    return Optional.ofNullable(admitted == null ? live : admitted);
+  }
+
+  /** The columns of the rows, once the checks have planned them. */
+  public RowPlan plan() {
+    return plan;
+  }
+
+  /** The addresses of the write, once the checks have begun. */
+  public List<Endpoint> servers() {
+    return config.endpoints();
+  }
+
+  /** Whether the table was missing when the checks looked it up. */
+  public boolean isMissing() {
+    return tableState.equals(WritePreview.MISSING);
+  }
+
+  /** The keys that the table has, must have or is created with; absent if they are unknown. */
   private Optional<List<String>> tableKeys() {
-    boolean creates =
-        options.createsTable() && (spec == null || tableState.equals(WritePreview.MISSING));
-    if (live == null && !creates) {
+    boolean declared = options.isSet(SfOption.DEDUP_KEYS);
+    boolean creates = options.createsTable() && (!options.isSet(SfOption.TABLE) || isMissing());
+    if (live == null && !creates && !declared) {
       return Optional.empty();
     }
-    Collection<String> keys = live == null ? options.list(SfOption.DEDUP_KEYS) : live.dedupKeys();
+    Collection<String> keys =
+        live == null || declared ? options.list(SfOption.DEDUP_KEYS) : live.dedupKeys();
     Set<String> folded = keys.stream().map(Names::fold).collect(Collectors.toSet());
     List<String> columns = // in the DataFrame's order and spelling, whoever has named them
         Stream.of(schema.fieldNames()).filter(name -> folded.contains(Names.fold(name))).toList();
@@ -327,6 +360,7 @@ public final class StartCheck {
     requireKeysForVersions();
     fitToRecord();
     collectWarnings();
+    queryRules.run();
     if (table == null) {
       note = "rows name the tables";
       SenderSettings.table(
@@ -526,13 +560,6 @@ public final class StartCheck {
               ("Several versions of this sink are on the driver's class path: %s. The driver uses"
                       + " the first; tasks fail on executors that load another. Keep only one.")
                   .formatted(jars)));
-    }
-    if (!plan.skipped().isEmpty()) {
-      all.add(
-          new Warning(
-              WarningCode.COLUMNS_SKIPPED,
-              "Columns that are not written to %s: %s."
-                  .formatted(options.target(), plan.skipped())));
     }
     all.addAll(options.ignoredWarnings().withoutEffect());
     all.addAll(warnings);

@@ -4,7 +4,8 @@
  * <p>Read {@link org.questdbsf.spark.driver.check.StartCheck} first. It applies {@code SparkRules}
  * and {@code ForeachBatchRules}, words a {@code ConnectRefusal}, and gives a {@code WritePreview}
  * without a write. {@code MicroBatches} finds the stream of a write in {@code foreachBatch}, and
- * {@code RowIdClaims} keeps the row ids of its writes apart.
+ * {@code RowIdClaims} keeps the row ids of its writes apart. {@code GroupingRules} compares the
+ * keys with a stream's aggregation, and {@code WrittenColumns} notices a lost column.
  *
  * <p>Must not depend on: {@code spark.driver}.
  */

@@ -13,43 +13,21 @@ import org.apache.spark.SparkConf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.internals.BatchResults;
 import org.questdbsf.spark.internals.StreamPlan.Grouping;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.Errors;
 
 class ForeachBatchRulesTest {
   private static final Grouping BARS =
       new Grouping(
-          List.of("window", "pair"), Map.of("ts", Set.of("window"), "pair", Set.of("pair")), false);
+          List.of("window", "pair"),
+          Map.of("ts", Set.of("window"), "pair", Set.of("pair"), "n", Set.of("(an aggregate)")),
+          true);
 
   /** No keys stand for a table that is unknown, and "-" for one that has none. */
-  @ParameterizedTest
-  @CsvSource({
-    "append,   -,       timestamp=ts,                       false,",
-    "append,   -,       timestamp=ts atomic=off,            false, [NO_DEDUP_KEYS]",
-    "append,   -,       timestamp=ts atomic=on,             false, [NO_DEDUP_KEYS]",
-    "append,   -,       exactly_once=on timestamp=ts,       false,",
-    "append,   -,       ,                                   false,",
-    "append,   -,       server_timestamp=on,                false,",
-    "append,   ,        ,                                   false,",
-    "append,   ts,      commit_on=store sf_dir=/sf,         true,",
-    "update,   -,       commit_on=store sf_dir=/sf,         true,  [OUTDATED_RESULTS_KEPT]",
-    "complete, -,       ,                                   false, in complete mode",
-    "update,   -,       ,                                   false, give the rows a timestamp",
-    "update,   -,       timestamp=ts,                       false, DEDUP ENABLE",
-    "update,   -,       server_timestamp=on,                false, replace server_timestamp",
-    "update,   ts,      exactly_once=on timestamp=ts,       false, remove exactly_once",
-    "update,   ts,      ,                                   false, differ only in [pair]",
-    "update,   ts pair, ,                                   false,",
-    "complete, ts pair, ,                                   false,",
-    "update,   ,        ,                                   false,",
-    "update,   ts pair, commit_on=store sf_dir=/sf,         false, remove sf_dir commit_on",
-    "update,   ts pair, ,                                   true,  spark.speculation=false",
-    "update,   ts pair, atomic=on,                          true,"
-  })
-  void aWriteGetsOnlyTheWarningThatConcernsIt(
-      String mode, String keys, String settings, boolean speculates, String expected) {
+  private static List<Warning> check(String mode, String keys, String settings, boolean speculates) {
     Map<String, String> options = new HashMap<>(Map.of("addr", "h", "table", "t"));
     Stream.ofNullable(settings)
         .flatMap(all -> Stream.of(all.split(" ")))
@@ -61,35 +39,52 @@ class ForeachBatchRulesTest {
                 .map(names -> names.equals("-") ? List.of() : List.of(names.split(" "))),
             true,
             new SparkConf(false).set("spark.speculation", String.valueOf(speculates)));
-
-    List<Warning> warnings =
-        mode.equals("append")
-            ? rules.ofRows()
-            : rules.ofResults(new BatchResults(mode.equals("complete"), Optional.of(BARS)));
-
-    assertEquals(expected == null ? 0 : 1, warnings.size(), warnings::toString);
-    warnings.forEach(
-        one -> assertTrue(one.toString().replace(",", "").contains(expected), one::message));
+    return mode.equals("rows")
+        ? rules.ofRows()
+        : rules.ofResults(new BatchResults(mode.equals("update"), Optional.of(BARS)), true);
   }
 
   @ParameterizedTest
   @CsvSource({
-    "false, ts pair, FILTERED_RESULTS_KEPT",
-    "true,  ts pair, FILTERED_RESULTS_KEPT",
-    "true,  -,       OUTDATED_RESULTS_KEPT"
+    "rows,   -,       timestamp=ts,                                 false,",
+    "rows,   -,       timestamp=ts atomic=off,                      false, [NO_DEDUP_KEYS]",
+    "rows,   -,       timestamp=ts atomic=on,                       false, [NO_DEDUP_KEYS]",
+    "rows,   -,       exactly_once=on timestamp=ts,                 false,",
+    "rows,   -,       ,                                             false,",
+    "rows,   -,       server_timestamp=on,                          false,",
+    "rows,   ,        ,                                             false,",
+    "rows,   ts,      commit_on=store sf_dir=/sf,                   true,",
+    "update, -,       timestamp=ts,                                 true,",
+    "update, -,       timestamp=ts commit_on=store sf_dir=/sf,      true,  [NO_DEDUP_KEYS]",
+    "update, ts,      exactly_once=on timestamp=ts,                 false,",
+    "update, ts,      timestamp=ts allow=keys_differ_from_grouping, false,",
+    "update, ts pair, timestamp=ts,                                 false,",
+    "update, ,        timestamp=ts commit_on=store sf_dir=/sf,      false,",
+    "update, ts pair, commit_on=store sf_dir=/sf allow=UPDATES_OUT_OF_ORDER, false,",
+    "update, ts pair, ,                                             true,  spark.speculation=false",
+    "update, ts pair, atomic=on,                                    true,",
+    "append, ts n,    timestamp=ts,                                 true,",
+    "append, ts,      timestamp=ts version_column=n,                false,",
+    "append, ts pair, timestamp=ts commit_on=store sf_dir=/sf,      false,"
   })
-  void filteredResultsGetTheirWarningIfTheyAreUpserted(
-      boolean complete, String keys, WarningCode code) {
-    var rules =
-        new ForeachBatchRules(
-            SfOptions.of(Map.of("addr", "h", "table", "t", "timestamp", "ts")),
-            Optional.of(keys.equals("-") ? List.of() : List.of(keys.split(" "))),
-            true,
-            new SparkConf(false));
-    var filtered = new Grouping(BARS.groups(), BARS.sources(), true);
+  void aWriteGetsOnlyTheWarningThatConcernsIt(
+      String mode, String keys, String settings, boolean speculates, String expected) {
+    List<Warning> warnings = check(mode, keys, settings, speculates);
 
-    List<Warning> warnings = rules.ofResults(new BatchResults(complete, Optional.of(filtered)));
+    assertEquals(expected == null ? 0 : 1, warnings.size(), warnings::toString);
+    warnings.forEach(one -> assertTrue(one.toString().contains(expected), one::message));
+  }
 
-    assertEquals(List.of(code), warnings.stream().map(Warning::code).toList());
+  @ParameterizedTest
+  @CsvSource({
+    "update, ts,        , KEYS_DIFFER_FROM_GROUPING, differ only in [pair]",
+    "append, ts,        , KEYS_DIFFER_FROM_GROUPING, differ only in [pair]",
+    "update, ts pair n, , KEYS_DIFFER_FROM_GROUPING, changes [n]",
+    "update, ts pair, commit_on=store sf_dir=/sf, UPDATES_OUT_OF_ORDER, remove sf_dir"
+  })
+  void anUpsertThatWouldKeepWrongResultsIsRejected(
+      String mode, String keys, String settings, ErrorCode code, String words) {
+    String all = settings == null ? "timestamp=ts" : "timestamp=ts " + settings;
+    Errors.of(code, () -> check(mode, keys, all, false), words, "allow=" + code);
   }
 }

@@ -1,10 +1,8 @@
 package org.questdbsf.spark.driver.check;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeoutException;
 import org.apache.spark.sql.SparkSession;
@@ -13,14 +11,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.TestSpark;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.Errors;
 
 @ExtendWith(TestSpark.class)
-class CheckpointWarningTest {
+class CheckpointRuleTest {
   @ParameterizedTest
   @CsvSource({
     "false, false, ,                   true",
@@ -30,8 +27,8 @@ class CheckpointWarningTest {
     "true,  false, checkpointLocation, false",
     "false, false, CHECKPOINTLOCATION, false"
   })
-  void warnsUnlessARestartFindsTheCheckpoint(
-      boolean ofSession, boolean named, String option, boolean warns, @TempDir Path work)
+  void rowIdsAreRejectedUnlessARestartFindsTheCheckpoint(
+      boolean ofSession, boolean named, String option, boolean rejects, @TempDir Path work)
       throws TimeoutException {
     SparkSession session = TestSpark.SESSION.newSession();
     if (ofSession) {
@@ -47,12 +44,15 @@ class CheckpointWarningTest {
     }
     StreamingQuery stream = writer.start();
     stream.stop();
-    SfOptions plain = SfOptions.of(Map.of("addr", "h", "table", "t", "timestamp", "ts"));
+    SfOptions options = SfOptions.of(Map.of("addr", "h", "table", "t", "timestamp", "ts"));
 
-    assertEquals(
-        warns ? Optional.of(WarningCode.CHECKPOINT_NOT_REUSED) : Optional.empty(),
-        SparkRules.checkpointWarning(plain.with(SfOption.EXACTLY_ONCE, "on"), stream)
-            .map(Warning::code));
-    assertEquals(Optional.empty(), SparkRules.checkpointWarning(plain, stream));
+    if (rejects) {
+      Errors.of(
+          ErrorCode.CONFIG_MISSING,
+          () -> SparkRules.checkCheckpoint(options, stream),
+          "option(\"checkpointLocation\"");
+    } else {
+      SparkRules.checkCheckpoint(options, stream);
+    }
   }
 }

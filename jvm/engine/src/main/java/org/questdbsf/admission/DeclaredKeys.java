@@ -1,0 +1,64 @@
+package org.questdbsf.admission;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.StandIns;
+
+/** Compares {@code dedup_keys} with the keys of an existing table, which no write changes. */
+final class DeclaredKeys {
+  private DeclaredKeys() {}
+
+  /** What differs, with the fix; empty if the keys are equal or none are declared. */
+  static Optional<String> problem(TableSpec spec, TableDescription table) {
+    if (spec.dedupKeys().isEmpty() || StandIns.isStaging(table.name())) {
+      return Optional.empty(); // a staging table has a key of its own
+    }
+    List<String> wanted = inTable(spec, table);
+    if (TableCompatibility.sameNames(wanted, table.dedupKeys())) {
+      return Optional.empty();
+    }
+    boolean hasNone = table.dedupKeys().isEmpty();
+    return Optional.of(
+        "it has %s, but dedup_keys declares %s. %s. To %s, remove dedup_keys"
+            .formatted(
+                hasNone ? "no dedup keys" : "the dedup keys " + String.join(", ", table.dedupKeys()),
+                String.join(", ", wanted),
+                folded(wanted.stream()).containsAll(folded(table.dedupKeys().stream()))
+                    ? "In QuestDB, run " + String.join(", and then ", changes(spec, table, wanted))
+                    : "Write to a new table, because the declared keys could merge rows of this one",
+                hasNone ? "append without keys" : "upsert by the table's keys"));
+  }
+
+  /** The rows may have another name for the designated timestamp than the table has. */
+  private static List<String> inTable(TableSpec spec, TableDescription table) {
+    Set<String> ordinary =
+        folded(
+            Stream.concat(
+                spec.columns().stream().map(TableSpec.Column::name), table.dedupKeys().stream()));
+    table.designated().map(Names::fold).ifPresent(ordinary::remove);
+    return Stream.concat(
+            table.designated().stream(),
+            spec.dedupKeys().stream().filter(key -> ordinary.contains(Names.fold(key))))
+        .toList();
+  }
+
+  private static List<String> changes(TableSpec spec, TableDescription table, List<String> keys) {
+    Set<String> folded = folded(keys.stream());
+    List<TableSpec.Column> ofKeys =
+        spec.columns().stream().filter(one -> folded.contains(Names.fold(one.name()))).toList();
+    List<String> statements = new ArrayList<>(spec.with(ofKeys, null).additionsTo(table));
+    statements.add(TableCompatibility.enableKeys(table.name(), keys));
+    return statements;
+  }
+
+  private static Set<String> folded(Stream<String> names) {
+    return names.map(Names::fold).collect(Collectors.toCollection(HashSet::new));
+  }
+}

@@ -1,0 +1,17 @@
+package org.questdbsf.spark.driver;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.driver.check.WrittenColumns;
+
+/**
+ * What the checks of one run of a stream remember across its writes. Thread-safe.
+ *
+ * @param claimed the targets for whose row IDs the checkpoint has been checked
+ */
+public record RunMemory(WrittenColumns columns, Set<String> claimed) {
+  RunMemory(Clock clock) {
+    this(new WrittenColumns(clock), ConcurrentHashMap.newKeySet());
+  }
+}

@@ -1,0 +1,85 @@
+package org.questdbsf.spark.write;
+
+import java.io.IOException;
+import javax.annotation.Nullable;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.RunMemory;
+import org.questdbsf.spark.driver.check.SparkRules;
+import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.internals.Streams;
+import org.questdbsf.spark.ledger.LedgerFiles;
+import org.questdbsf.spark.ledger.RowIdOwners;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.slf4j.Logger;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.metadata.TableDescription;
+
+/**
+ * Rejects a write whose stream breaks what the write's options declare. The {@link StartCheck} runs
+ * these rules before it creates a table.
+ *
+ * @param arrangement null if the rows may arrive in any way
+ */
+record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement arrangement) {
+  private static final Logger LOG = EscapingLogger.of(StreamRules.class);
+
+  void ofSink() {
+    StreamingQuery stream = Streams.find(request.table().session(), request.queryId()).orElse(null);
+    check.checkGrouping(request.plan().stream(), stream);
+    checkRowIds(stream);
+  }
+
+  /** For an append in {@code foreachBatch}. */
+  void ofAppend(StreamingQuery stream) {
+    check.checkForeachBatch(stream, request.plan(), request.schema());
+    checkRowIds(stream);
+    check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()));
+  }
+
+  /** After the checks of an append in {@code foreachBatch} that has created its table. */
+  void created(StreamingQuery stream) {
+    long now = EngineContext.shared().clock().nanoTime();
+    check.table().ifPresent(table -> checkColumns(stream, table, now));
+  }
+
+  private void checkColumns(StreamingQuery stream, TableDescription table, long asked) {
+    memoryOf(stream).columns().check(check.servers(), table, check.plan(), asked);
+  }
+
+  private void checkRowIds(@Nullable StreamingQuery stream) {
+    SfOptions options = check.options();
+    if (!options.on(SfOption.EXACTLY_ONCE)) {
+      return;
+    }
+    if (arrangement != null) {
+      arrangement.random().check(options);
+    }
+    String target = check.servers() + options.target();
+    if (stream != null && !memoryOf(stream).claimed().contains(target)) {
+      SparkRules.checkCheckpoint(options, stream);
+      Streams.checkpoint(stream).ifPresent(checkpoint -> claim(checkpoint, stream, options));
+      memoryOf(stream).claimed().add(target);
+    }
+  }
+
+  private void claim(String checkpoint, StreamingQuery stream, SfOptions options) {
+    LedgerFiles files;
+    try {
+      files = new LedgerFiles(checkpoint, Sessions.hadoop(request.table().session()));
+    } catch (IOException | RuntimeException e) { // the stream's watch warns of it
+      LOG.debug("Cannot open the checkpoint of query {}.", stream.id(), e);
+      return;
+    }
+    String table = options.text(SfOption.TABLE).orElse(null);
+    new RowIdOwners(files, stream.id().toString())
+        .claim(check.servers().toString(), table, options.allowed());
+  }
+
+  private RunMemory memoryOf(StreamingQuery stream) {
+    return QueryRegistry.shared().memoryOf(stream, request.context());
+  }
+}
