@@ -21,6 +21,7 @@ from typing import Any
 
 from integration.proofs.mistakes import (
     advice,
+    declarations,
     decoders,
     kafka_tables,
     keys,
@@ -309,7 +310,7 @@ def _follow_cures(run: Run, spark: Any) -> None:
     }
     trials |= {
         (name, "streams"): partial(stories.tell, story, *place, log)
-        for name, story in streams.ALL.items()
+        for name, story in (streams.ALL | declarations.ALL).items()
     }
     for context, group in (("batch", RISKS), ("alone", ALONE)):
         trials |= {

@@ -243,8 +243,8 @@ class OptionFields:
 
     dedup_keys: str | Sequence[str] | None = None
     """Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition
-    to the designated timestamp. Default: update_keys. Only with create_table or
-    on_missing_table=create.
+    to the designated timestamp. An existing table must have the same keys. Default: update_keys.
+    Only with create_table or on_missing_table=create.
     """
 
     on_missing_table: Literal["fail", "create"] | None = None

@@ -78,20 +78,10 @@ public enum WarningCode {
       "The server created the table without deduplication keys, and the connector has enabled"
           + " them.",
       "Check the rows that were stored before for duplicates."),
-  KEYS_DIFFER_FROM_GROUPING(
-      Kind.RISK,
-      "The results of a stateful query are upserted by other columns than the query groups by.",
-      "Use the grouping columns as the deduplication keys. As the timestamp, use a time that the"
-          + " query groups by, or else a constant."),
-  OUTDATED_RESULTS_KEPT(
-      Kind.RISK,
-      "`foreachBatch` appends each new result of a group as another row.",
-      "Write to a table whose deduplication keys are the grouping columns, without"
-          + " `exactly_once`."),
   UPDATES_OUT_OF_ORDER(
       Kind.RISK,
       "An older row that waits in a slot can arrive after a newer one, and replace it.",
-      "Use `commit_on=ack` for upserts. If the message names a slot, follow its steps."),
+      "Follow the steps in the message, and use `commit_on=ack` for upserts."),
   COLUMNS_OMITTED(
       Kind.RISK,
       "The rows lack some of the table's columns, and the write was not rejected, as when a column"
@@ -102,37 +92,17 @@ public enum WarningCode {
       Kind.RISK,
       "Rows have no `sf_row_id`, so those with the same timestamp replace each other.",
       "Give each row an ID of its own, as the message shows."),
-  ROW_ID_NONDETERMINISTIC(
-      Kind.RISK,
-      "With `exactly_once`, a repeated micro-batch may get other timestamps or row IDs.",
-      "Compute the value from the input alone, without a random function."),
   EXACTLY_ONCE_BROKEN(
       Kind.LOSS,
       "A repeated micro-batch differs from its first attempt, so rows may be duplicated or"
           + " replaced.",
       "Stop the stream, and overwrite the time range of those micro-batches. See"
           + " `overwriting.md`."),
-  CHECKPOINT_COPIED(
-      Kind.RISK,
-      "The checkpoint is a copy of another one, and both generate the same row IDs.",
-      "If both streams write to one table, give one of them a new checkpoint."),
   DELETED_ROWS_MAY_RETURN(
       Kind.RISK,
       "A repeated micro-batch or a repair writes rows again that a `DELETE` or an overwrite may"
           + " have removed.",
       "If you have run such a statement in the meantime, repeat it."),
-  CHECKPOINT_NOT_REUSED(
-      Kind.RISK,
-      "A stream with `exactly_once` gets a new checkpoint at each start, so a restart duplicates"
-          + " the input that it reads again.",
-      "Set `checkpointLocation`, or set `queryName` if the session has"
-          + " `spark.sql.streaming.checkpointLocation`. See `streaming-writes.md`."),
-  FILTERED_RESULTS_KEPT(
-      Kind.RISK,
-      "Upserted results pass a filter on an aggregated value, or a limit, so a group that drops out"
-          + " keeps its outdated row.",
-      "Write all groups and filter when you read, or use complete mode with an overwrite in"
-          + " `foreachBatch`. See `streaming-writes.md`."),
 
   // Timestamps and types
   SERVER_TIMESTAMP_USED(
@@ -155,10 +125,6 @@ public enum WarningCode {
       "A clock change repeats the local time of some designated timestamps, in a replay or in rows"
           + " that were stored during an outage.",
       "Compare that period with the source, and let the source send timestamps with their offset."),
-  COLUMNS_SKIPPED(
-      Kind.RISK,
-      "Columns of the DataFrame are not written, because QuestDB has no type for them.",
-      "Cast or drop the columns, or set `unsupported`."),
   STORED_AS_TEXT(
       Kind.RISK,
       "Numbers, booleans or timestamps went to a text column that could not be checked before the"
@@ -412,10 +378,6 @@ public enum WarningCode {
       Kind.PROCESS,
       "The Spark session was started without the connector's plugin.",
       "Call `configure` before the first session."),
-  REAL_TIME_MODE(
-      Kind.PROCESS,
-      "`configure` has turned off the allowlist of Real-Time Mode.",
-      "See `streaming-writes.md`."),
   FILES_NOT_CHECKED(
       Kind.PROCESS,
       "`check_files` cannot read a checkpoint through Spark Connect.",

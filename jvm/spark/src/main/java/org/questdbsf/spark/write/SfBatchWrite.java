@@ -80,9 +80,6 @@ final class SfBatchWrite implements BatchWrite {
       boolean atomic = run.options().on(SfOption.ATOMIC);
       run.omitted().ifPresent(columns -> staged.keepValuesOf(columns, atomic));
     }
-    if (arrangement != null) {
-      arrangement.random().warn(run);
-    }
     run.checkRemovals();
     run.awaitViewCheck();
     ConnectionBudget budget = run.budget(info.numPartitions());
