@@ -26,6 +26,7 @@ DRAIN_SECONDS = PATIENCE_SECONDS
 
 def open_sender(server: ServerProcess, store: Path | None = None, **keys: Any) -> Sender:
     """Opens a sender with the given connect string keys. ``store`` is its ``sf_dir``."""
+    keys = {"ntz_zone": "UTC", **keys}  # so that the tests pass in every zone
     if store is not None:
         keys = {"sf_dir": store, **keys}
     return Sender(f"ws::addr={server.addr};" + "".join(f"{k}={v};" for k, v in keys.items()))

@@ -40,11 +40,6 @@ MIXTURES: list[tuple[str, list[Any], list[Any]]] = [
     ("LONG", [1.0, 2**62 + 1, math.nan, Decimal(4), True], [1, 2**62 + 1, None, 4, 1]),
     ("SHORT", [1, 2.0, "3", np.uint8(4), 5], [1, 2, 3, 4, 5]),
     (
-        "VARCHAR",
-        [20, 20.0, Decimal("1.5"), Decimal("2.50"), "x"],
-        ["20", "20.0", "1.5", "2.50", "x"],
-    ),
-    (
         "DECIMAL(18,2)",
         [Decimal("1.5"), Decimal("2.25"), 100, 99.5, Decimal("NaN")],
         ["1.50", "2.25", "100.00", "99.50", None],
@@ -68,7 +63,7 @@ def send(server: ServerProcess, store: Path, outage: bool, feed: Feed) -> int:
     """Returns the number of dropped rows."""
     if outage:
         away = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
-        with Sender(f"{away}sf_dir={store};target_id=one;auto_flush=off;") as sender:
+        with Sender(f"{away}sf_dir={store};target_id=one;auto_flush=off;ntz_zone=UTC;") as sender:
             feed(sender)
     with open_sender(server, store, target_id="one", auto_flush="off") as sender:
         if not outage:
@@ -197,17 +192,6 @@ def test_row_and_write_take_the_same_objects(server: ServerProcess, table: str) 
     assert ["ip", "IPv4"] in found[0][0]
 
 
-def test_only_none_becomes_zero(server: ServerProcess, table: str, capfd: Any) -> None:
-    create(server, table, "x SHORT")
-    with open_sender(server) as sender:
-        rows(table, [1, None])(sender)
-        with pytest.raises(DataError, match="null, which SHORT cannot store"):
-            rows(table, [pd.NA])(sender)
-    server.assert_count(table, 2)
-    assert read(server, table) == [1, 0]
-    assert logged(capfd.readouterr().err, "NULL_STORED_AS_ZERO")
-
-
 def record(table: str, server: ServerProcess, **types: tuple[str, str]) -> None:
     """Records Spark types, as the sink does for a table that it creates."""
     server.sql(
@@ -278,17 +262,18 @@ NOON = "2024-01-01T12:00:00.000000Z"
 UNRECORDED = {"c": "a", "v": "bcd", "d": datetime(2024, 1, 1, 12)}
 """The record of :func:`create_recorded` would pad the first value, and refuse the others."""
 AS_GIVEN = ["a", "bcd", NOON]
+WIDE = 2**40
 
 
 def create_recorded(server: ServerProcess, table: str) -> None:
-    create(server, table, "c SYMBOL, v VARCHAR, d TIMESTAMP, x BYTE")
+    create(server, table, "c SYMBOL, v VARCHAR, d TIMESTAMP, x INT")
     record(table, server, c=("TEXT", "CHAR(3)"), v=("TEXT", "VARCHAR(2)"), d=("TIMESTAMP", "DATE"))
 
 
 def leave(store: Path, table: str, keys: str, *given: dict[str, Any]) -> None:
     """Leaves rows in the slot ``default``."""
     away = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
-    with Sender(f"{away}sf_dir={store};target_id=one;{keys}") as sender:
+    with Sender(f"{away}sf_dir={store};target_id=one;ntz_zone=UTC;{keys}") as sender:
         for row in given:
             sender.row(table, columns=row, at=Micros(START))
 
@@ -351,19 +336,19 @@ def test_each_letter_is_replayed_as_its_write_or_the_operator_chose(
     server: ServerProcess, table: str, tmp_path: Path, capfd: Any
 ) -> None:
     create_recorded(server, table)
-    # No x fits a BYTE, so each row becomes the letter of a frame.
+    # No x fits an INT, so each row becomes the letter of a frame.
     for keys, given in (
-        ("record_types=off;", [UNRECORDED | {"x": 301}]),
-        ("", [{"c": "b", "x": 302}]),
-        ("", [UNRECORDED | {"x": 303}]),
+        ("record_types=off;", [UNRECORDED | {"x": WIDE + 1}]),
+        ("", [{"c": "b", "x": WIDE + 2}]),
+        ("", [UNRECORDED | {"x": WIDE + 3}]),
     ):
         leave(tmp_path, table, keys, *given)
         assert send(server, tmp_path, False, lambda sender: None) == 1
     row = {"c": "a", "v": "bcd", "d": NOON, "timestamp": DAY}
     head = {"table": table, "timestamp": "timestamp"}
     lines = [
-        head | {"row_number": 1, "session_zone": None, "row": row | {"x": 304}},
-        head | {"row_number": 2, "row": row | {"x": 305}},
+        head | {"row_number": 1, "session_zone": None, "row": row | {"x": WIDE + 4}},
+        head | {"row_number": 2, "row": row | {"x": WIDE + 5}},
     ]
     (tmp_path / ".rejected/rows-1.jsonl").write_text("\n".join(map(json.dumps, lines)))
     server.sql(f"ALTER TABLE {table} ALTER COLUMN x TYPE LONG")
@@ -375,11 +360,11 @@ def test_each_letter_is_replayed_as_its_write_or_the_operator_chose(
         return server.sql(f"SELECT x, c, v, d FROM {table} ORDER BY x")
 
     capfd.readouterr()
-    padded = [302, "b  ", None, None]
-    assert replay("") == [[301, *AS_GIVEN], padded, [304, *AS_GIVEN]]
+    padded = [WIDE + 2, "b  ", None, None]
+    assert replay("") == [[WIDE + 1, *AS_GIVEN], padded, [WIDE + 4, *AS_GIVEN]]
     assert len(logged(capfd.readouterr().err, "TEXT_PADDED")) == 2  # a line's and a frame's
-    later = [[x, *AS_GIVEN] for x in (303, 304, 305)]
-    assert replay("record_types=off;") == [[301, *AS_GIVEN], padded, *later]
+    later = [[x, *AS_GIVEN] for x in (WIDE + 3, WIDE + 4, WIDE + 5)]
+    assert replay("record_types=off;") == [[WIDE + 1, *AS_GIVEN], padded, *later]
 
 
 @pytest.mark.parametrize("outage", [False, True])

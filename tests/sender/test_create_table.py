@@ -13,7 +13,7 @@ import pytest
 
 from questdb_sf import SERVER_TIMESTAMP, ErrorCode, Micros, Nanos, QuestDBSfError, Sender, StateKind
 from tests.harness.ports import free_port
-from tests.harness.sending import DRAIN_SECONDS, START, open_sender, ran, times
+from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
 from tests.harness.server import ServerProcess
 from tests.harness.waiting import eventually
 
@@ -214,7 +214,7 @@ def test_an_existing_table_that_cannot_take_the_rows_is_an_error(
     assert server.count(table) == 0
 
 
-def test_an_existing_table_without_the_keys_is_left_alone_with_a_warning(
+def test_an_existing_table_without_the_keys_is_left_alone_and_rejected(
     server: ServerProcess, table: str
 ) -> None:
     """Also if an earlier sender of the process saw a table of that name with the keys."""
@@ -223,24 +223,28 @@ def test_an_existing_table_without_the_keys_is_left_alone_with_a_warning(
     server.sql(f"DROP TABLE {table}")
     server.sql(f"CREATE TABLE {table} {PLAIN_TABLE}")
     with open_sender(server) as sender:
-        sender.write(ids(), table=table, partition_by="HOUR", **KEYED)
+        error = refusal(sender.write, ids(), table=table, partition_by="HOUR", **KEYED)
+        assert error.code is ErrorCode.TABLE_MISMATCH
+        assert "DEDUP ENABLE" in error.message
+        sender.write(ids(), table=table, timestamp="ts", create_table=True)
     server.assert_count(table, 3)
     assert layout(server, table) == ("ts", "DAY", [])
-    log = ran(
-        """
-        import os, sys
-        from questdb_sf import Sender
-        os.dup2(1, 2)
-        with Sender.from_conf(f"ws::addr={sys.argv[1]};") as sender:
-            sender.create_table(sys.argv[2], {"id": "LONG"}, timestamp="ts", dedup_keys=["id"])
-        """,
-        server.addr,
-        table,
-    )
-    (warning,) = [line for line in log.splitlines() if "WARN" in line]
-    assert "[DEDUP_KEYS_DIFFER]" in warning
-    assert table in warning
-    assert "[id, ts]" in warning
+
+
+def test_other_keys_that_were_requested_in_an_outage_store_no_row(
+    server: ServerProcess, table: str, tmp_path: Path
+) -> None:
+    server.sql(f"CREATE TABLE {table} {PLAIN_TABLE} DEDUP UPSERT KEYS(ts)")
+    with away(tmp_path) as sender:
+        sender.write(ids(), table=table, **KEYED)
+        error = refusal(sender.create_table, table, {}, timestamp="ts", dedup_keys=["ts"])
+        assert "already requested" in error.message
+    with open_sender(server, tmp_path, target_id="db") as sender:
+        assert sender.drain(DRAIN_SECONDS)
+        assert sender.counters().rows_dropped == 3
+        error = refusal(sender.write, ids(), table=table, **KEYED)
+        assert error.code is ErrorCode.TABLE_MISMATCH
+    assert server.count(table) == 0
 
 
 def test_the_next_owner_of_a_slot_creates_the_table_as_first_requested(

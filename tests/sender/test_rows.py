@@ -95,7 +95,7 @@ def test_rows_of_every_type(server: ServerProcess) -> None:
     }
     columns: dict[str, Any] = {name: value for name, (value, _, _) in values.items()}
     columns["bin"] = b"\x00\xff"
-    with open_sender(server) as sender:
+    with open_sender(server, nulls_boolean="zero") as sender:
         sender.row("rows", symbols={"s": "sym"}, columns=columns, at=Micros(START))
         nulls = {name: None for name in columns if name != "b"}
         sender.row(

@@ -69,7 +69,9 @@ def test_each_value_in_each_place(
     outcomes = []
     for name, after in ((f"{table}_cells", 10**9), (table, rows_per_template)):
         monkeypatch.setattr(_packer, "ROWS_PER_TEMPLATE", after)
-        with Sender(f"ws::addr={server.addr};auto_flush=off;") as sender:
+        with Sender(
+            f"ws::addr={server.addr};auto_flush=off;ntz_zone=UTC;nulls_boolean=zero;"
+        ) as sender:
             errors = [add(sender, name, row | {"id": n}) for n, row in enumerate([*rows, usual])]
             assert (sender._packer.like_last is _packer._decline) == (name != table)
             assert sender.drain(DRAIN_SECONDS)

@@ -9,6 +9,8 @@ from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import date
+from decimal import Decimal
 from itertools import groupby
 from pathlib import Path
 from typing import Any
@@ -255,6 +257,12 @@ class Replay(_Sink):
                     self.refusals[ids[Path(outcome.file).name, int(found[1])]] += why
 
 
+SPARSE_ROWS = (
+    "allow=COLUMNS_OMITTED;nulls_boolean=zero;nulls_byte=zero;nulls_short=zero;ntz_zone=UTC;"
+)
+"""The settings of a ``Sender`` whose rows each have one of a table's columns."""
+
+
 class _Sending(Way):
     """One ``Sender`` with a slot. While connected it raises what does not fit, unless it has a handler."""
 
@@ -267,9 +275,15 @@ class _Sending(Way):
         has_handler = self.handled or setting.situation == "down"
         self._sender = Sender(
             f"ws::addr={setting.addr};sf_dir={self.work};sf_min_free_bytes=0;"
-            f"initial_connect_retry={retry};reconnect_max_backoff_millis=300;",
+            f"initial_connect_retry={retry};reconnect_max_backoff_millis=300;{SPARSE_ROWS}",
             on_error=(lambda _: None) if has_handler else None,
         )
+
+    @classmethod
+    def takes(cls, pair: Pair, value: Any) -> bool:
+        # Sender rejects these for a text column, whatever their values.
+        ordered = isinstance(value, (int, float, Decimal, date, oracle.Single, oracle.Instant))
+        return super().takes(pair, value) and not (ordered and pair.column in oracle.TEXTS)
 
     def expected(self, row: Row) -> Any:
         # Here a value comes with its type, and is refused if that type cannot hold it, whatever the table has.

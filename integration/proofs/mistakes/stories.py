@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from pyspark.sql.functions import expr, lit
 
-from integration.proofs.mistakes import partitioning
+from integration.proofs.mistakes import partitioning, plain_sender
 from questdb_sf.spark import execute
 from tests.harness.database import QuestDb
 
@@ -344,6 +344,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "repeated row IDs": _repeated_ids,
     "derived rows in a selective overwrite": _derived_overwrite,
     "a repeated hour": _repeated_hour,
+    **plain_sender.ALL,
 }
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import signal
 import textwrap
+from pathlib import Path
 
 import pytest
 
@@ -135,13 +136,38 @@ def test_an_older_exit_hook_is_refused_once_the_jvm_has_stopped(start: str) -> N
     assert ran(OLDER_HOOK + PRELUDE + start, conf, "never").strip() == "SENDER_CLOSED"
 
 
-def test_each_loss_at_exit_is_logged() -> None:
-    out = ran(
-        PRELUDE + "import logging; logging.basicConfig(stream=sys.stdout); kept = write(); write()",
+def failed(source: str, conf: str) -> str:
+    """Runs a program that must end with status 1, and returns its output."""
+    process = script(PRELUDE + textwrap.dedent(source), conf, "never")
+    try:
+        out, err = process.communicate(timeout=120)
+    finally:
+        process.kill()
+    assert process.returncode == 1 and "Traceback" not in err, out + err
+    return out
+
+
+def test_each_loss_at_exit_is_logged_and_fails_the_program(tmp_path: Path) -> None:
+    source = f"""
+        import logging
+        logging.basicConfig(stream=sys.stdout)
+        unflushed = open({str(tmp_path / "own")!r}, "w")
+        unflushed.write("kept")
+        def work():
+            global sender
+            sender = write()
+        worker = multiprocessing.get_context("fork").Process(target=work)
+        worker.start(), worker.join(), print("worker", worker.exitcode)
+        kept = write()
+        write()
+        """
+    out = failed(
+        source,
         f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=200;",
-        "never",
     )
-    assert out.count("at exit: ROWS_ABANDONED") == out.count("with 1 row in memory") == 2
+    assert out.count("at exit: ROWS_ABANDONED") == out.count("with 1 row in memory") == 3
+    assert "worker 1" in out
+    assert (tmp_path / "own").read_text("utf-8") == "kept"
 
 
 def test_senders_wait_together_at_exit_until_ctrl_c() -> None:
@@ -156,10 +182,9 @@ def test_senders_wait_together_at_exit_until_ctrl_c() -> None:
         senders = [write() for _ in range(3)]
         threading.Thread(target=interrupt, daemon=True).start()
         """
-    out = ran(
-        PRELUDE + textwrap.dedent(source),
+    out = failed(
+        source,
         f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=600000;",
-        "never",
     )
     assert out.count("with 1 row in memory") == 3
 

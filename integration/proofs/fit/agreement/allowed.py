@@ -101,10 +101,16 @@ def _time_in(text: str, zone: str | None) -> oracle.Instant | None:
 
 
 def row_may_store_none_as_zero(way: Way, case: Case) -> Outcomes:
-    """Only in a column that has no null. The other ways refuse the row."""
-    if way.entry != "row" or case.python is not None or case.series.type not in oracle.WITHOUT_NULL:
+    """Only in a column that has no null, under ``nulls_*=zero``. The other ways refuse the row."""
+    if way.entry != "row" or case.value is not None or case.series.type not in oracle.WITHOUT_NULL:
         return []
     return [Absent.REFUSED, _outcome(case, False)]
+
+
+def sender_rejects_numbers_for_text(way: Way, case: Case) -> Outcomes:
+    """The sink takes them if ``column_types`` names the text type, as these writes do."""
+    applies = way.is_sender and isinstance(case.value, int) and case.series.type in oracle.TEXTS
+    return [Absent.REFUSED] if applies else []
 
 
 def write_reads_a_named_long256_backwards(way: Way, case: Case) -> Outcomes:
@@ -123,6 +129,7 @@ DIFFERENCES: Sequence[Callable[[Way, Case], Outcomes]] = (
     json_guesses_the_unit_of_integers,
     json_takes_times_without_an_offset,
     row_may_store_none_as_zero,
+    sender_rejects_numbers_for_text,
     write_reads_a_named_long256_backwards,
 )
 """Each gives the outcomes that replace the common one, or none where it does not apply."""

@@ -20,7 +20,13 @@ from pyspark.errors import PySparkException
 from integration.proofs.fit import oracle
 from integration.proofs.fit.agreement.model import DESIGNATED, Case, Row, Series, Way
 from integration.proofs.fit.messages import spelled
-from integration.proofs.fit.ways import PATIENCE_SECONDS, await_slots, sink_options, spark_schema
+from integration.proofs.fit.ways import (
+    PATIENCE_SECONDS,
+    SPARSE_ROWS,
+    await_slots,
+    sink_options,
+    spark_schema,
+)
 from questdb_sf import dead_letters
 from questdb_sf.errors import QuestDBSfError
 from questdb_sf.sender import Micros, Sender
@@ -149,7 +155,7 @@ class Passage:
     def _open(self, table: str, rows: Sequence[Row]) -> Sender:
         """One sender for each way and table, so that its counters speak of these rows alone."""
         way = rows[0].way
-        conf = f"ws::addr={self._addr};"
+        conf = f"ws::addr={self._addr};{SPARSE_ROWS}"
         if way.passage != "direct":
             conf += f"sf_dir={self._work / 'senders'};sender_id={way}_{table};sf_min_free_bytes=0;"
         if way.passage == "outage":

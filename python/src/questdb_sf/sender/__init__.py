@@ -42,7 +42,7 @@ from questdb_sf.sender._rows import (
     Time,
     check_table,
 )
-from questdb_sf.sender._settings import config_of
+from questdb_sf.sender._settings import config_of, naive_is_utc
 from questdb_sf.sender._status import Counters, ErrorEvent, State, StateKind, Status
 from questdb_sf.sender._tables import ColumnNames, NewTable, PartitionBy, TableOptions
 
@@ -97,7 +97,7 @@ class Sender:
     :meth:`row`, which waits at most ``sf_append_deadline_millis`` for room when ``sf_max_total_bytes`` is used up.
 
     A sender that the program drops delivers its rows in the background and then closes. One that is open at exit is
-    closed then. The errors of both go to the log.
+    closed then. The errors of both go to the log, and an error at exit makes the exit status 1.
 
     :param connect_string: ``ws::``, or ``wss::`` for TLS, followed by settings as ``key=value;``
     :param settings: the keys of a connect string as keywords, such as ``addr="localhost:9000"``; the options page
@@ -134,6 +134,7 @@ class Sender:
         self._writer: Any = None
         self._requested: dict[str, NewTable] = {}  # the least recently used first
         config = self._jvm.translated(lambda: config_of(self._jvm, connect_string, settings))
+        self._naive_is_utc = naive_is_utc(config)
         self._names = ColumnNames(self._jvm, int(config.maxNameLen()))
         self._slot = _slot_of(config)
         self._jvm.unclosed.make_room(self._slot)
@@ -194,7 +195,7 @@ class Sender:
             builder.drainerListener(self._listener.proxy(self._jvm.jpype))
         self._sender: Any = builder.build()
         self._status = Status(self._sender)
-        self._packer: Any = RowPacker(self._jvm, self._sender)
+        self._packer: Any = RowPacker(self._jvm, self._sender, self._naive_is_utc)
         self._engine = [self._sender, self._packer]
         self._closed = False
         self._jvm.unclosed.opened(self, self._engine)
@@ -212,7 +213,7 @@ class Sender:
         ttl: str | None = None,
         require_dedup: bool = False,
     ) -> bool:
-        """Creates a table unless it exists. An existing table is left as it is; other keys cause a warning.
+        """Creates a table unless it exists. An existing table is left as it is, and must have the requested keys.
 
         Returns False if no server answered. The table is then created before its first row is sent, by whoever sends
         that row: with ``sf_dir`` the request is stored with the rows.
@@ -260,7 +261,9 @@ class Sender:
         """Adds one row. It is sent with others according to the ``auto_flush`` keys, or by :meth:`flush`.
 
         For many rows :meth:`write` is much faster. A row that its table does not take is refused, or becomes a dead
-        letter; see ``on_error``. A DEDUP key must be given, and may be None.
+        letter; see ``on_error``. A DEDUP key must be given, and may be None. So must a column whose stored value an
+        upsert would erase, unless ``allow`` lifts that rule. A BOOLEAN, BYTE or SHORT needs a value, unless
+        ``nulls_boolean`` or its sibling is ``zero``.
 
         Each value is converted exactly to its column's type. A new column gets the type of its first value.
 
@@ -273,9 +276,11 @@ class Sender:
         :param columns: other values, by name: bool, int (LONG), float, str (VARCHAR), datetime, :class:`Micros`,
             :class:`Nanos`, date (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, lists and numpy arrays
             of numbers (DOUBLE[]; a None in a list is NaN), or None. The scalars of numpy, pandas and Arrow count
-            as their like, and NA and NaT as nulls. A datetime without a zone is read as UTC.
+            as their like, and NA and NaT as nulls. Outside UTC, a plain datetime needs a zone, or the key
+            ``ntz_zone``. Other timestamps without a zone are read as UTC.
         :param at: the designated timestamp: a datetime, :class:`Micros`, :class:`Nanos` or ``SERVER_TIMESTAMP``
         :raises ~questdb_sf.errors.DataError: if QuestDB cannot hold a value; the whole row is discarded
+        :raises ~questdb_sf.errors.TableError: if the row would invent a value, or store a number as text
         :raises ~questdb_sf.errors.UseError: if the sender is closed
         """
         # As _writing() and translated(), which would cost as much as packing the row.
@@ -367,6 +372,7 @@ class Sender:
             if self._writer is None:
                 self._writer = self._jvm.arrow_writer(self._sender)
                 self._engine.append(self._writer)
+            self._packer.expect_dates(table, plan.dates)
             if create_table:
                 request = NewTable(table, tuple(plan.types.items()), choices.timestamp, options)
                 if self._requested.get(table) == request:

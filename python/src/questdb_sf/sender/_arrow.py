@@ -58,6 +58,8 @@ class TablePlan:
         """The type that each column gets in a new table."""
         self.sent_names = [n for n, column in named if column.hand_over and n != choices.timestamp]
         """The names that go on the wire."""
+        self.dates = ["" if n == choices.timestamp else n for n, c in named if c.has_dates]
+        """The columns of dates whose type the caller has not chosen. The timestamp's name is empty."""
 
     def _check_names(self, names: list[str], choices: ColumnChoices) -> None:
         referenced = [
@@ -99,8 +101,12 @@ class TablePlan:
     def hand_over(self, batch: Any, to: Any) -> list[Any]:
         """Passes all columns to a batch of the engine. Keep the returned arrays alive until it is written."""
         alive = []
-        for column, array in zip(self._columns, batch.columns, strict=True):
-            if column.hand_over is not None:
+        for column, name, array in zip(
+            self._columns, batch.schema.names, batch.columns, strict=True
+        ):
+            if column.hand_over is None:
+                to.nulls(name)
+            else:
                 alive.append(column.cast(array))
                 column.hand_over(alive[-1], to)
                 if column.conversion is not None:
@@ -132,6 +138,7 @@ class _Column:
         self._casts: list[Callable[[Any], Any]] = []
         self._unit = choices.unit(field.name)
         self.conversion: Any = None
+        self.has_dates = pa.types.is_date(field.type) and not self._requested
         self.sql_type = self._requested
         self.hand_over = self._plan(field.type)
 
@@ -158,7 +165,10 @@ class _Column:
             self._casts.append(lambda array: array.storage)
             arrow = arrow.storage_type
         if pa.types.is_null(arrow) and not designated:
-            return None
+            if self._field.name not in self._choices.zero_for_null:
+                return None
+            arrow = pa.bool_()  # false converts to the zero of any number
+            self._casts.append(lambda array: array.cast(pa.bool_()))
         if pa.types.is_run_end_encoded(arrow):
             self._casts.append(pc.run_end_decode)
             arrow = arrow.value_type

@@ -6,10 +6,11 @@ import math
 import numbers
 import struct
 from collections.abc import Callable, Sequence
-from datetime import date
+from datetime import date, datetime
 from decimal import Decimal
 from typing import Any
 
+from questdb_sf.errors import ErrorCode
 from questdb_sf.sender import _values
 from questdb_sf.sender._rows import SERVER_TIMESTAMP, describe
 from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, family, is_null, unsupported
@@ -17,8 +18,6 @@ from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, family, is
 _YEARS_OF_NANOS = range(1678, 2262)
 
 _NULL = b"-"
-_MISSING = b"?"
-"""A null that a column without nulls refuses. None becomes false or 0 there."""
 _sized = struct.Struct("<ci").pack
 _integer = struct.Struct("<cq").pack
 _float = struct.Struct("<cd").pack
@@ -31,7 +30,7 @@ def symbol(value: Any) -> bytes:
     if family(value.__class__) == "arrow":
         return symbol(value.as_py())
     if is_null(value):
-        return _NULL if value is None else _MISSING
+        return _NULL
     raise unsupported(f"a symbol must be a str, not {describe(value)}")
 
 
@@ -54,6 +53,21 @@ def designated(value: Any) -> bytes:
     return _time(time)
 
 
+def zoned(pack: Callable[[Any], bytes]) -> Callable[[Any], bytes]:
+    """Makes :func:`column` or :func:`designated` reject a plain datetime without a zone."""
+
+    def checked(value: Any) -> bytes:
+        if type(value) is datetime and value.tzinfo is None:
+            raise Unfit(
+                f"{value} has no time zone, and this process does not run in UTC. If it is local time, as from "
+                "datetime.now(), call .astimezone() on it. If it is UTC, open the sender with ntz_zone='UTC'",
+                ErrorCode.CONFIG_MISSING,
+            )
+        return pack(value)
+
+    return checked
+
+
 def _text(text: str, letter: bytes = b"v") -> bytes:
     try:
         utf8 = text.encode()
@@ -70,12 +84,14 @@ def _binary(value: Any) -> bytes:
 def _decimal(value: Decimal) -> bytes:
     if value.is_infinite():
         raise Unfit(f"{value} is not a decimal")
-    return _MISSING if value.is_nan() else _text(str(value), b"e")
+    return _NULL if value.is_nan() else _text(str(value), b"e")
 
 
 def _time(value: Any) -> bytes:
     if is_null(value):
-        return _NULL if isinstance(value, date) else _MISSING  # pandas' NaT counts as None
+        return _NULL
+    if type(value) is date:
+        return _integer(b"D", _values.micros_of(value))
     nanos = _values.nanos_of(value)
     of_pandas = hasattr(value, "asm8") and value.year in _YEARS_OF_NANOS
     fine = of_pandas or nanos % 1_000 or _values.in_nanos(value)
@@ -84,7 +100,7 @@ def _time(value: Any) -> bytes:
 
 def _wrapped(value: Any) -> bytes:
     inner = _values.plain(value)
-    return _MISSING if inner is None else column(inner)
+    return _NULL if inner is None else column(inner)
 
 
 def _other(value: Any) -> bytes:
@@ -156,7 +172,7 @@ def _element(element: Any) -> float:
 
 _PACKERS: dict[str | None, Callable[[Any], bytes]] = {
     None: _other,
-    "null": lambda value: _NULL if value is None else _MISSING,
+    "null": lambda _: _NULL,
     "text": _text,
     "boolean": lambda value: _integer(b"b", bool(value)),
     "integer": lambda value: _integer(b"l", as_long(value)),

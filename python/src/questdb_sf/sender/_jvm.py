@@ -26,7 +26,7 @@ from questdb_sf.errors import ErrorCode, SetupError, UseError, error_of
 from questdb_sf.sender import _gc_hook, _jvm_options
 from questdb_sf.sender._class_archive import ClassArchive
 from questdb_sf.sender._threads import Attachments, Worker, on_main_thread
-from questdb_sf.sender._unclosed import Unclosed
+from questdb_sf.sender._unclosed import Unclosed, exit_with_failure
 
 T = TypeVar("T")
 
@@ -255,6 +255,9 @@ class _AfterHooks:
     def __del__(self) -> None:
         _Holder.stopped = True
         _shut_down()
+        running = _Holder.instance
+        if running is not None and running.unclosed.failed_at_exit:
+            exit_with_failure()
 
 
 def _shut_down() -> None:

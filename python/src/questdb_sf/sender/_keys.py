@@ -30,6 +30,11 @@ class Keys(TypedDict, total=False):
     client_id: str | None
     sql_path: str | None
     record_types: bool | None
+    allow: str | Sequence[str] | None
+    nulls_boolean: Literal["error", "zero"] | None
+    nulls_byte: Literal["error", "zero"] | None
+    nulls_short: Literal["error", "zero"] | None
+    ntz_zone: str | None
     connect_timeout: int | None
     auth_timeout_ms: int | None
     ack_timeout_millis: int | None

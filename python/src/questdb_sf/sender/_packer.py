@@ -11,14 +11,14 @@ remembered at all, and the loop over the cells packs the usual types in place.
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timezone
 from time import monotonic
 from typing import Any, NamedTuple
 from zoneinfo import ZoneInfo
 
 from questdb_sf._text.times import EPOCH
-from questdb_sf.errors import DataError
+from questdb_sf.errors import ConfigError, DataError
 from questdb_sf.sender import _cells, _values
 from questdb_sf.sender._cells import column, designated, symbol
 from questdb_sf.sender._jvm import Jvm
@@ -125,9 +125,16 @@ class _Shape:
 
 
 class RowPacker:
-    """Passes the rows of one sender to the engine. Not thread-safe."""
+    """Passes the rows of one sender to the engine. Not thread-safe.
 
-    def __init__(self, jvm: Jvm, sender: Any) -> None:
+    :param naive_is_utc: false to reject a plain datetime without a zone
+    """
+
+    def __init__(self, jvm: Jvm, sender: Any, naive_is_utc: bool) -> None:
+        # Python cannot subtract a time with a zone from one without, so the quick ways decline such a row for free.
+        self._naive_epoch = _values.NAIVE_EPOCH if naive_is_utc else EPOCH
+        self._column = column if naive_is_utc else _cells.zoned(column)
+        self._designated = designated if naive_is_utc else _cells.zoned(designated)
         self._jvm = jvm
         self._engine = jvm.packed_rows(sender)
         # Passing bytes to Java triples the cost of a call, so both sides see this memory.
@@ -140,7 +147,7 @@ class RowPacker:
         self._spellings: dict[str, str] = {}  # the same, by folded name
         self._strangers = 0
         self._zone: Any = None
-        self._epoch = _values.NAIVE_EPOCH  # for times of that zone
+        self._epoch = self._naive_epoch  # for times of that zone
         self._names = 0
         self._began = monotonic()
         self.like_last: Template = _decline
@@ -184,6 +191,11 @@ class RowPacker:
             shape.slow_rows += 1
             if shape.slow_rows % ROWS_PER_TEMPLATE == 0:
                 self._learn(shape, symbols, columns, at)
+
+    def expect_dates(self, table: str, names: Iterable[str]) -> None:
+        """Announces the columns of dates that :meth:`Sender.write` is about to send."""
+        for name in names:
+            self._engine.expectDates(table, name)
 
     def _enter(self, names: tuple[str, ...], packed: bytes) -> _Shape:
         """Adds a shape to this generation. Those that no row had for a whole generation are forgotten."""
@@ -234,17 +246,17 @@ class RowPacker:
             elif kind is bool:
                 parts.append(_integer(b"b", value))
             else:
-                parts.append(column(value))
+                parts.append(self._column(value))
         if type(at) is datetime:
             if at.tzinfo is not self._zone:
                 self._zone = at.tzinfo
-                self._epoch = _values.NAIVE_EPOCH if at.tzinfo is None else _epoch_for(at)
+                self._epoch = self._naive_epoch if at.tzinfo is None else _epoch_for(at)
             since = at - self._epoch
             parts.append(_days(b"T", since.days, since.seconds, since.microseconds))
         elif type(at) is Micros or type(at) is Nanos:
             parts.append(_integer(b"t" if type(at) is Micros else b"n", at.value))
         else:
-            parts.append(designated(at))
+            parts.append(self._designated(at))
         return b"".join(parts)
 
     def _by_cell(
@@ -256,14 +268,15 @@ class RowPacker:
             for value in symbols.values():
                 parts.append(symbol(value))
             for value in columns.values():
-                parts.append(column(value))
-            parts.append(designated(at))
+                parts.append(self._column(value))
+            parts.append(self._designated(at))
         except _values.Unfit as unfit:
             places = [*(f"column '{name}'" for name in names[1:]), "designated timestamp"]
             # The engine discards this unfinished row, but may find an earlier fault in it.
             self._engine.add(b"".join(parts))
             message = f"table '{names[0]}', {places[len(parts) - 1]}: {unfit}"
-            raise DataError(unfit.code, message) from unfit.__cause__
+            kind = ConfigError if unfit.code in ConfigError.codes else DataError
+            raise kind(unfit.code, message) from unfit.__cause__
         return b"".join(parts)
 
     def _learn(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
@@ -295,7 +308,9 @@ class RowPacker:
             Micros=Micros,
             Nanos=Nanos,
             datetime=datetime,
-            NAIVE_EPOCH=_values.NAIVE_EPOCH,
+            NAIVE_EPOCH=self._naive_epoch,
+            column=self._column,
+            designated=self._designated,
             names=[*shape.names],
             pack=layout.pack_into,
             memory=memory,

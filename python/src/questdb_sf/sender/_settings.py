@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import time
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from numbers import Integral
@@ -44,6 +45,20 @@ def config_of(jvm: Jvm, connect_string: str | None, keywords: Mapping[str, objec
             text += f" {WORKING_CALL}"
         raise ConfigError(refusals[0].code, text) from refusals[0].__cause__
     return jvm.sender_config.of(values)
+
+
+def naive_is_utc(config: Any) -> bool:
+    """Whether a datetime without a zone means UTC, by ``ntz_zone`` or by the zone of this process."""
+    zone = config.ntzZone().orElse(None)
+    if zone is None:
+        return time.timezone == time.altzone == 0
+    if str(zone).upper() != "UTC":
+        raise ConfigError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"ntz_zone is {str(zone)!r}, but Sender takes only UTC. Give the timestamps their zone instead: "
+            "call .replace(tzinfo=...) on a datetime, or .dt.tz_localize(...) on a pandas column.",
+        )
+    return True
 
 
 def _add_keyword(jvm: Jvm, values: Any, set_by: dict[str, str], name: str, value: object) -> None:
@@ -102,7 +117,7 @@ def _text(name: str, value: object) -> str:
         return os.fsdecode(value)
     if isinstance(value, Integral):
         return str(int(value))
-    if name == "addr" and isinstance(value, Sequence):
+    if name in ("addr", "allow") and isinstance(value, Sequence):
         return ",".join(_text(name, entry) for entry in value)
     raise ConfigError(
         ErrorCode.CONFIG_INVALID_VALUE,

@@ -11,15 +11,19 @@ waits briefly for the oldest of them.
 
 from __future__ import annotations
 
+import ctypes
 import gc
 import logging
 import multiprocessing
 import multiprocessing.util
+import os
 import queue
+import sys
 import threading
 import time
 import weakref
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Protocol
@@ -64,6 +68,8 @@ class Unclosed:
         self._open: dict[int, tuple[weakref.ref[Closeable], list[Any]]] = {}
         self._dropped: dict[int, _Dropped] = {}
         self._collect_at = _MOST_DROPPED
+        self.failed_at_exit = False
+        """Whether :meth:`close_all` has met an error that ``close()`` would have raised."""
         self._new: queue.SimpleQueue[_Dropped] = queue.SimpleQueue()
         if in_background:
             threading.Thread(target=self._dispatch, name="questdb-sf-dropped", daemon=True).start()
@@ -133,8 +139,14 @@ class Unclosed:
         # The open ones are read first, so that one which is dropped meanwhile is not missed.
         senders = {key: ref() for key, (ref, _) in self._open.copy().items()}
         senders.update({key: one.sender for key, one in self._dropped.copy().items()})
+        failed: list[Closeable] = []
+
+        def close(sender: Closeable) -> None:
+            if not _report("at exit", sender.close):
+                failed.append(sender)
+
         tasks = [
-            Task(self._jpype, "questdb-sf-close", partial(_report, "at exit", sender.close))
+            Task(self._jpype, "questdb-sf-close", partial(close, sender))
             for sender in senders.values()
             if sender is not None
         ]
@@ -148,6 +160,7 @@ class Unclosed:
                 task.interrupt()
             for task in tasks:
                 task.join()
+        self.failed_at_exit |= bool(failed)
 
     def _close_after_threads(self) -> None:
         """Leaves the senders to the threads that the process waits for, and closes them after the last."""
@@ -163,14 +176,39 @@ class Unclosed:
                 return
             others[0].join()
         self.close_all()
+        if self.failed_at_exit:
+            _exit_now()  # as multiprocessing is about to
 
 
-def _report(which: str, step: Callable[[], None]) -> None:
-    """Logs a step's failure, since no caller could catch it."""
+def exit_with_failure() -> None:
+    """Makes the exit status 1. Call it after the last exit hook, none of which can change the status.
+
+    The C library ends the process only after Python has finished, and has flushed the files that were left open.
+    """
+    try:
+        libc = ctypes.CDLL(None)
+        libc["__cxa_atexit"](libc["_exit"], ctypes.c_void_p(1), None)
+    except (AttributeError, OSError, TypeError):  # Windows
+        _exit_now()
+
+
+def _exit_now() -> None:
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, OSError, ValueError):
+            stream.flush()
+    os._exit(1)
+
+
+def _report(which: str, step: Callable[[], None]) -> bool:
+    """Logs a step's failure, since no caller could catch it. Returns whether there was none."""
     try:
         step()
     except QuestDBSfError as error:
-        if error.code != ErrorCode.SENDER_CLOSED:
-            LOG.warning("[CLEANUP_FAILED] failed to close a sender %s: %s", which, error)
+        if error.code == ErrorCode.SENDER_CLOSED:
+            return True
+        LOG.warning("[CLEANUP_FAILED] failed to close a sender %s: %s", which, error)
     except Exception:
         LOG.exception("[CLEANUP_FAILED] failed to close a sender %s", which)
+    else:
+        return True
+    return False

@@ -74,6 +74,7 @@ final class ConnectionTables implements TableWatch {
   private TableCheck.Told told;
   private long quietAt; // when a frame last found nothing in flight
   private boolean busy;
+  private boolean awaitsRecord;
   private long serverNanos; // what a lookup is taken to cost the server
   private long lastServerNanos;
   private boolean asking; // an answer is outstanding, and would overwrite what a digest says
@@ -137,6 +138,16 @@ final class ConnectionTables implements TableWatch {
   @Override
   public boolean checksAll() {
     return unchecked == 0 && release.isPresent();
+  }
+
+  @Override
+  public boolean awaitsRecord() {
+    awaitsRecord = awaitsRecord && watched.values().stream().anyMatch(this::lacksRecord);
+    return awaitsRecord;
+  }
+
+  private boolean lacksRecord(WatchedTable one) {
+    return one.written && one.table.unrecorded && one.table.on(endpoint) == null;
   }
 
   @Override
@@ -212,6 +223,7 @@ final class ConnectionTables implements TableWatch {
       one.written = true;
       one.firstWritten = one.firstWritten == null ? one.table.on(endpoint) : one.firstWritten;
       one.table.askedByTask = null;
+      awaitsRecord |= lacksRecord(one);
     }
   }
 

@@ -45,6 +45,8 @@ final class KnownTable {
   volatile boolean stale; // it has been idle since the state was seen
   volatile boolean requested; // to be checked even if it has no frames
   volatile boolean evicted;
+  volatile boolean unrecorded; // this sender creates it, and its types are not recorded yet
+  volatile HeldValues held = new HeldValues(); // for the send loop
   volatile long usedAt;
   volatile long lastFsn = -1;
 
@@ -58,7 +60,6 @@ final class KnownTable {
   final Set<Endpoint> unprovenOn = ConcurrentHashMap.newKeySet();
 
   // Only for the lookup that is under way.
-  boolean unrecorded; // this sender has created it, and its types are not recorded yet
   int failedRecordings;
 
   // Loop's thread only.
@@ -88,7 +89,7 @@ final class KnownTable {
     Checked last = checked.get(endpoint);
     TableState facts = last == null ? TableState.MISSING : last.state;
     if (wanted != null && (match == null || !match.isOf(wanted, facts))) {
-      match = new SchemaMatch(wanted, facts);
+      match = new SchemaMatch(wanted, facts, held);
     }
     return match;
   }

@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableCache.Purpose;
 import org.questdbsf.metadata.TableState;
@@ -255,6 +256,20 @@ public final class KnownTables {
       }
       throw e;
     }
+  }
+
+  /** Statements about a table's rows. */
+  public interface Inquiry {
+    void of(StoredValues server) throws SqlFailure, InterruptedException;
+  }
+
+  /** Runs an inquiry, unless the server is unavailable. It ends if an answer takes long. */
+  public void inquire(TableState table, Inquiry inquiry) throws InterruptedException {
+    briefly(
+        within -> {
+          inquiry.of(new StoredValues(within, server, table.table()));
+          return table;
+        });
   }
 
   private interface Question {

@@ -18,7 +18,7 @@ final class MissingKeys {
     List<String> problems = new ArrayList<>();
     List<String> ofKafka = new ArrayList<>();
     for (String key : keys) {
-      if (KafkaKeys.isOneOf(key, table.dedupKeys()) && !spec.rules().givenAsNull().contains(key)) {
+      if (KafkaKeys.isOneOf(key, table.dedupKeys()) && !spec.rules().isGivenAsNull(key)) {
         ofKafka.add(key);
       } else {
         problems.add(describe(key, spec, table));
@@ -31,7 +31,7 @@ final class MissingKeys {
   }
 
   static String describe(String key, TableSpec spec, TableDescription table) {
-    if (spec.rules().givenAsNull().contains(Names.fold(key))) {
+    if (spec.rules().isGivenAsNull(Names.fold(key))) {
       return "'%s' is a DEDUP key of the table, and %s has no null; give it a value"
           .formatted(key, table.columnType(key).orElse(null));
     }

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -62,12 +63,19 @@ public final class SchemaMatch {
   private final Set<String> keys = new HashSet<>();
   private final Map<String, List<Column>> declared;
   private final String designated;
+  private final UncheckedFrames unchecked; // null if the producer has checked all rows
 
   /** Compares a table with the rows that a spec describes. */
   public SchemaMatch(TableSpec spec, TableState state) {
+    this(spec, state, new HeldValues());
+  }
+
+  SchemaMatch(TableSpec spec, TableState state, HeldValues held) {
     this.spec = spec;
     this.state = state;
     this.facts = state.table();
+    this.unchecked =
+        spec.rules().unchecked() == null ? null : new UncheckedFrames(spec, facts, held);
     this.table = new TableRules(state);
     this.times = new DiscardedTimes(state);
     this.declared =
@@ -76,7 +84,7 @@ public final class SchemaMatch {
     if (facts != null) {
       facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));
       keys.remove(Names.fold(designated));
-      keys.removeIf(key -> spec.rules().givenAsNull().contains(key) && storesNull(key));
+      keys.removeIf(key -> spec.rules().isGivenAsNull(key) && storesNull(key));
     }
     if (!spec.uncastZones().isEmpty() && state.recorded() != null) {
       state
@@ -254,6 +262,7 @@ public final class SchemaMatch {
    */
   public boolean takesAnyLike(StoredFrame frame) {
     return casts.isEmpty()
+        && unchecked == null
         && !watchesIds()
         && problems(frame).isEmpty()
         && frame.columns().stream().allMatch(this::takesAnyLike);
@@ -334,12 +343,15 @@ public final class SchemaMatch {
                     step.converter() == null
                         && step.nullFault() == null
                         && step.timeCheck() == null);
-    return asItIs ? Optional.empty() : Optional.of(ConvertedFrame.of(frame, steps));
+    IntFunction<ConvertedFrame.Fault> faults = unchecked == null ? null : unchecked.faults(frame);
+    return asItIs && faults == null
+        ? Optional.empty()
+        : Optional.of(ConvertedFrame.of(frame, steps, faults == null ? row -> null : faults));
   }
 
-  /** Spark's tasks count their null ids themselves, so that the driver can warn. */
+  /** All other writers reject null ids before they store a row. */
   private boolean watchesIds() {
-    return (spec.isPlain() || spec.isReplay())
+    return spec.isReplay()
         && facts != null
         && facts.dedupKeys().stream().anyMatch(TableSpec.ROW_ID::equalsIgnoreCase);
   }
@@ -466,7 +478,7 @@ public final class SchemaMatch {
             : converter(rules, name);
     boolean timed = name.isEmpty() && cast != null || !times.isKept(column, rows, keptFrom);
     // A driver warns of its tasks' rows, unless they were stored before the table was known.
-    if (converter != null && (spec.isPlain() || !spec.uncastZones().isEmpty())) {
+    if (converter != null && !spec.uncastZones().isEmpty()) {
       table
           .asText(spec.table(), rules, source)
           .filter(text -> IntStream.range(0, rows).anyMatch(row -> !column.isNull(row)))

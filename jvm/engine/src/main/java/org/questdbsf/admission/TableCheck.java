@@ -393,9 +393,12 @@ public final class TableCheck implements AdmissionCheck {
     long thisRun = isNew || !same ? inRun : last.run();
     if (before != null && !same) {
       table.floor.forget();
+      table.held = new HeldValues();
       repair.recall(endpoint, spec, before, last.run());
     }
     boolean repaired = seen.table() != null && repair.isDue(endpoint, spec, seen.table(), thisRun);
+    // The server is about to create the table from these rows.
+    table.unrecorded |= byServer && seen.table() == null && spec.sparkTypes() != null;
     TableState state = seen;
     boolean unchanged = same && seen.table().isDefinedAs(before);
     if ((isNew || !unchanged) && (seen.table() != null || !byServer)) {

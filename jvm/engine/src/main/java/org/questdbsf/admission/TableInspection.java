@@ -11,6 +11,7 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
@@ -220,12 +221,28 @@ final class TableInspection {
       throws InterruptedException {
     try {
       try {
-        return check.validate(endpoint, one, seen.orThrow(), asked, run);
+        Assessment assessment = check.validate(endpoint, one, seen.orThrow(), asked, run);
+        askForUncheckedRows(one, Checked.tableOf(assessment.checked));
+        return assessment;
       } catch (SqlFailure e) {
         return withoutSql(one, e);
       }
     } catch (AdmissionDenied denied) {
       return new Assessment(one.last, null, false, false, denied);
+    }
+  }
+
+  /** A failure is retried, because the table may have changed since its description. */
+  private void askForUncheckedRows(Subject one, TableDescription table)
+      throws AdmissionDenied, InterruptedException {
+    if (one.spec.rules().unchecked() == null || table == null) {
+      return;
+    }
+    try {
+      new UncheckedFrames(one.spec, table, one.table.held)
+          .learn(new StoredValues(sql, endpoint, table), one.table.oldestMicros);
+    } catch (SqlFailure e) {
+      throw TableCheck.retry(endpoint, one.spec, e);
     }
   }
 

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.convert.ColumnType;
@@ -21,7 +20,6 @@ import org.questdbsf.qwp.Names;
 public final class TableRules {
   private final TableState state;
   private final String designated;
-  private final boolean withoutNull;
   private final Map<String, String> names = new HashMap<>(); // these two by folded name
   private final Map<String, RecordedType> recorded = new HashMap<>();
   private final Map<String, ColumnRules> columns = new ConcurrentHashMap<>(); // built on demand
@@ -30,9 +28,6 @@ public final class TableRules {
   public TableRules(TableState state) {
     this.state = state;
     this.designated = state.table() == null ? "" : state.table().designated().orElse("");
-    this.withoutNull =
-        state.table() != null
-            && state.table().columns().values().stream().anyMatch(TableRules::lacksNull);
     if (state.table() != null) {
       state.table().columns().keySet().forEach(name -> names.put(Names.fold(name), name));
     }
@@ -41,18 +36,8 @@ public final class TableRules {
     }
   }
 
-  /** Each column is asked, so this does without the parser of types. */
-  private static boolean lacksNull(String type) {
-    return Set.of("BOOLEAN", "BYTE", "SHORT", "CHAR").contains(type);
-  }
-
   public TableState state() {
     return state;
-  }
-
-  /** Whether some column cannot store a null. Cheap. */
-  public boolean hasColumnsWithoutNull() {
-    return withoutNull;
   }
 
   /** A column's name as the table spells it; null if the table lacks it. */

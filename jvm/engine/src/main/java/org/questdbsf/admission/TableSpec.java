@@ -161,12 +161,12 @@ public record TableSpec(
 
   /** Returns a copy with different columns and designated timestamp type. */
   public TableSpec with(List<Column> columns, QwpType designatedType) {
-    return copy(columns, designatedType, rules, uncastZones);
+    return copy(columns, designatedType, rules, sparkTypes, uncastZones);
   }
 
   /** Returns a copy with other rules. */
   public TableSpec with(ConversionRules other) {
-    return copy(columns, designatedType, other, uncastZones);
+    return copy(columns, designatedType, other, sparkTypes, uncastZones);
   }
 
   /** Returns a copy that ignores recorded lengths and dates if asked to. Pending casts stay. */
@@ -176,13 +176,19 @@ public record TableSpec(
 
   /** Returns a copy for rows whose times the send loop must cast. */
   public TableSpec withUncast(Map<String, ZoneId> zones) {
-    return copy(columns, designatedType, rules, zones);
+    return copy(columns, designatedType, rules, sparkTypes, zones);
+  }
+
+  /** Returns a copy that records these types, or none if they are null. */
+  public TableSpec recording(Map<String, RecordedType> types) {
+    return copy(columns, designatedType, rules, types, uncastZones);
   }
 
   private TableSpec copy(
       List<Column> columns,
       QwpType designatedType,
       ConversionRules rules,
+      Map<String, RecordedType> types,
       Map<String, ZoneId> zones) {
     return new TableSpec(
         table,
@@ -197,7 +203,7 @@ public record TableSpec(
         rules,
         mustExist,
         ttl,
-        sparkTypes,
+        types,
         zones,
         deferredTtl);
   }
@@ -220,10 +226,7 @@ public record TableSpec(
    * that has. Their times are instants, so none is cast.
    */
   boolean leavesRecordToLoop() {
-    return !rules.ignoresRecord()
-        && sparkTypes == null
-        && uncastZones.isEmpty()
-        && (isPlain() || isReplay());
+    return !rules.ignoresRecord() && uncastZones.isEmpty() && (isPlain() || isReplay());
   }
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */

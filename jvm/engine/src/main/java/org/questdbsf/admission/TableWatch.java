@@ -103,6 +103,11 @@ public interface TableWatch {
     return Optional.empty();
   }
 
+  /** Whether an OK must wait for a lookup, which records the types of a new table. */
+  default boolean awaitsRecord() {
+    return false;
+  }
+
   /** Whether lookups can verify the identity of all tables. */
   default boolean checksAll() {
     return false;

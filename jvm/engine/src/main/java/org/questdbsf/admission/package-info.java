@@ -17,6 +17,9 @@
  *       finds the rows that the table would discard, and {@code FaultText} and {@code MissingKeys}
  *       say why a row was rejected. {@link org.questdbsf.admission.TypeChange} advises another type
  *       for a column that is too narrow, or is a {@link org.questdbsf.admission.TextColumn}.
+ *   <li>{@link org.questdbsf.admission.PlainRules} keep a plain sender from inventing or erasing
+ *       the {@link org.questdbsf.admission.HeldValues}. {@code UncheckedFrames} applies them to the
+ *       rows of an outage.
  *   <li>{@link org.questdbsf.admission.TableDigests} pass a lookup on to other processes, and
  *       {@link org.questdbsf.admission.Receipts} keep the transactions that were acknowledged.
  * </ol>

@@ -1,11 +1,18 @@
 package org.questdbsf.arrow;
 
 import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import org.questdbsf.arrow.ArrowWriter.FrameBlock;
+import org.questdbsf.convert.TimeValues;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.BulkColumn;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -33,6 +40,7 @@ public final class ArrowBatch {
   private final FrameBlock frames;
   private final SourceRows rows;
   private final List<Column> columns = new ArrayList<>();
+  private final Set<String> nulls = new HashSet<>();
   private long published;
 
   ArrowBatch(Sender sender, FrameBlock frames, Runnable discardBlock, SourceRows rows) {
@@ -87,6 +95,25 @@ public final class ArrowBatch {
       }
     }
 
+    /** A designated timestamp before 1973 is more likely a number in another form or unit. */
+    void requirePlausibleTimes(TableBlock block, int at) {
+      if (name != null || conversion == null || !conversion.assumesUnit(values.kind())) {
+        return;
+      }
+      ColumnBuffer times = block.designated(type);
+      for (int row = 0; row < block.rows(); row++) {
+        long micros = times.microsAt(row);
+        if (micros > 0 && micros < TimeValues.PLAUSIBLE_FROM * 1_000_000) {
+          String fault =
+              ("value %s would be %s, and its unit is not set; convert the column to timestamps,"
+                      + " or, if it counts from 1970, pass timestamp_unit")
+                  .formatted(times.timeAt(row), Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
+          throw new BulkColumn(times)
+              .error(ErrorCode.VALUE_INVALID, rows.firstNumber() + at + row, fault);
+        }
+      }
+    }
+
     String layout() {
       return name + ":" + (conversion == null ? type : conversion.converter.target().ddl());
     }
@@ -107,6 +134,11 @@ public final class ArrowBatch {
     conversion.requireFit(last.values().kind());
     QwpType type = conversion.converter.target().type();
     columns.add(new Column(last.name(), type, last.rows(), null, last.values(), conversion));
+  }
+
+  /** Adds a column without a type, whose values are all null. It is not sent. */
+  public void nulls(String name) {
+    nulls.add(Names.fold(name));
   }
 
   /** See {@link BulkColumn#putFixed}. */
@@ -288,7 +320,7 @@ public final class ArrowBatch {
         int count = nextFrameRows(rows.rows() - at);
         fill(at, count);
         frames.bytesPerRow = (double) sender.frameBytes(frames.block) / frames.block.rows();
-        sender.publish(frames.block, rows.firstNumber() + at);
+        sender.publish(frames.block, rows.firstNumber() + at, nulls);
         at += count;
       }
       done = true;
@@ -330,6 +362,7 @@ public final class ArrowBatch {
           }
           block.endRow();
         }
+        columns.forEach(column -> column.requirePlausibleTimes(block, at));
       }
       filled = true;
     } finally {

@@ -56,9 +56,12 @@ public final class Conversion {
     if (isNull && (kind == ValueKind.BOOLEAN || kind == ValueKind.INTEGER)) {
       return fault + ", or name the column in zero_for_null";
     }
-    boolean guessed =
-        !isNull && !hasUnit && kind == ValueKind.INTEGER && converter.target().isTime();
-    return guessed ? fault + "; timestamp_unit sets the unit" : fault;
+    return !isNull && assumesUnit(kind) ? fault + "; timestamp_unit sets the unit" : fault;
+  }
+
+  /** Whether values of this kind become times in a unit that the caller has not given. */
+  boolean assumesUnit(ValueKind kind) {
+    return !hasUnit && kind == ValueKind.INTEGER && converter.target().isTime();
   }
 
   private SfException unsupported(String why) {

@@ -105,6 +105,21 @@ public enum ConnectKey {
           + " recorded for a table. off: do not pad strings, and accept longer strings and"
           + " dates with a time of day. Also applies to slots drain and dlq replay."),
 
+  // Values (plain sender)
+  ALLOW(
+      of(LIST),
+      none(),
+      "Error codes of the rules to lift. COLUMNS_OMITTED lets an upsert erase the columns that it"
+          + " lacks, and NULL_DEDUP_KEY stores a null sf_row_id."),
+  NULLS_BOOLEAN(oneOf("error", "zero"), is("error"), nullsDoc("BOOLEAN", "false")),
+  NULLS_BYTE(oneOf("error", "zero"), is("error"), nullsDoc("BYTE", "0")),
+  NULLS_SHORT(oneOf("error", "zero"), is("error"), nullsDoc("SHORT", "0")),
+  NTZ_ZONE(
+      of(STRING),
+      none(),
+      "UTC: read a datetime without a time zone as UTC in row(). If unset, a process in another"
+          + " time zone rejects such a value. Sender takes no other zone."),
+
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), "Timeout for opening a TCP connection."),
   AUTH_TIMEOUT_MS(
@@ -297,6 +312,12 @@ public enum ConnectKey {
   private static ValueType policy() {
     return oneOf(
         "auto", "halt", "terminal=halt", "drop", "retry", "retriable=retry", "retriable_other");
+  }
+
+  private static String nullsDoc(String type, String zero) {
+    return ("How to handle a row without a value for a %s column, and such a column that is added"
+            + " to a table with rows. error: reject the row. zero: store %s.")
+        .formatted(type, zero);
   }
 
   private static String policyDoc(String kind) {

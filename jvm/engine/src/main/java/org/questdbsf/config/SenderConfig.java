@@ -9,11 +9,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.questdbsf.Stable;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ClientCertificate;
@@ -22,6 +26,7 @@ import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.net.Tunnel;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.RingSettings.Durability;
 
@@ -282,6 +287,27 @@ public final class SenderConfig implements Serializable {
   /** Whether the lengths and dates that Spark has recorded for a table apply to the rows. */
   public boolean recordTypes() {
     return bool(ConnectKey.RECORD_TYPES);
+  }
+
+  /**
+   * The rules that a plain sender may break.
+   *
+   * @throws SfException CONFIG_INVALID_VALUE
+   */
+  public Allowed allowed() {
+    return isSet(ConnectKey.ALLOW) ? Allowed.of(strings(ConnectKey.ALLOW)) : Allowed.NONE;
+  }
+
+  /** The types whose missing values a plain sender may store as false or 0. */
+  public Set<QwpType> zeroForNull() {
+    return Stream.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT)
+        .filter(type -> string(ConnectKey.valueOf("NULLS_" + type)).equals("zero"))
+        .collect(Collectors.toSet());
+  }
+
+  /** The zone of Python's datetimes that have none. */
+  public Optional<String> ntzZone() {
+    return optional(ConnectKey.NTZ_ZONE);
   }
 
   /** The row count that triggers a flush; 0 disables it. */

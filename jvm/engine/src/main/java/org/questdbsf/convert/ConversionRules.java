@@ -27,6 +27,7 @@ import org.questdbsf.qwp.QwpType;
  *     DEDUP key may be set to null but not omitted, and a frame encodes both alike
  * @param cutsTimes whether a time loses the digits that its column cannot hold
  * @param ignoresRecord whether recorded lengths and dates do not apply: {@code record_types=off}
+ * @param unchecked null unless a plain sender has left rows to the checks of the send loop
  */
 public record ConversionRules(
     String unit,
@@ -39,7 +40,8 @@ public record ConversionRules(
     boolean namesOptions,
     Set<String> givenAsNull,
     boolean cutsTimes,
-    boolean ignoresRecord) {
+    boolean ignoresRecord,
+    UncheckedRows unchecked) {
   /** A key of the stored form that is left out while it is false. */
   public static final String CUTS_TIMES = "cuts_times";
 
@@ -98,6 +100,19 @@ public record ConversionRules(
     return copy.build();
   }
 
+  /** Returns a copy for these rows, or for none if they are null. */
+  public ConversionRules with(UncheckedRows rows) {
+    RulesDraft copy = new RulesDraft(this);
+    copy.unchecked = rows;
+    return copy.build();
+  }
+
+  /** Whether a null in a column, by folded name, can only be an explicit one. */
+  public boolean isGivenAsNull(String column) {
+    return givenAsNull.contains(column)
+        && (unchecked == null || unchecked.givenByAll().contains(column));
+  }
+
   /** Returns a copy that cuts times if asked to. */
   public ConversionRules cuttingTimes(boolean cuts) {
     RulesDraft copy = new RulesDraft(this);
@@ -143,7 +158,7 @@ public record ConversionRules(
     return copy.build();
   }
 
-  private static <T> Set<T> union(Set<T> some, Set<T> others) {
+  static <T> Set<T> union(Set<T> some, Set<T> others) {
     return Stream.concat(some.stream(), others.stream()).collect(Collectors.toSet());
   }
 
@@ -166,6 +181,9 @@ public record ConversionRules(
     }
     if (ignoresRecord) {
       map.put(IGNORES_RECORD, "true");
+    }
+    if (unchecked != null) {
+      map.putAll(unchecked.toMap());
     }
     return map;
   }
@@ -194,6 +212,7 @@ public record ConversionRules(
     stored.givenAsNull = Set.copyOf(entries(map, GIVEN_AS_NULL));
     stored.cutsTimes = Boolean.parseBoolean(map.get(CUTS_TIMES));
     stored.ignoresRecord = Boolean.parseBoolean(map.get(IGNORES_RECORD));
+    stored.unchecked = UncheckedRows.fromMap(map);
     return stored.build();
   }
 
@@ -204,11 +223,11 @@ public record ConversionRules(
     return unit;
   }
 
-  private static String list(Stream<String> entries) {
+  static String list(Stream<String> entries) {
     return entries.sorted().collect(Collectors.joining(","));
   }
 
-  private static List<String> entries(Map<String, String> map, String key) {
+  static List<String> entries(Map<String, String> map, String key) {
     String text = map.getOrDefault(key, "");
     return text.isEmpty() ? List.of() : List.of(text.split(","));
   }

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
@@ -82,10 +83,14 @@ public final class ConvertedFrame {
     this.sourceRows = new int[frame.rows()];
   }
 
-  /** Converts each column by its step. */
-  public static ConvertedFrame of(StoredFrame frame, List<Step> steps) {
+  /**
+   * Converts each column by its step.
+   *
+   * @param faults gives a row's fault that no step finds, or null for a row without one
+   */
+  public static ConvertedFrame of(StoredFrame frame, List<Step> steps, IntFunction<Fault> faults) {
     ConvertedFrame converted = new ConvertedFrame(frame);
-    converted.convert(steps);
+    converted.convert(steps, faults);
     return converted;
   }
 
@@ -110,16 +115,23 @@ public final class ConvertedFrame {
     return new TableBlock(frame.table(), symbols, Integer.MAX_VALUE);
   }
 
-  private void convert(List<Step> steps) {
+  private void convert(List<Step> steps, IntFunction<Fault> otherFaults) {
     this.steps = steps;
     List<Cells> columns = new ArrayList<>();
     for (int i = 0; i < steps.size(); i++) {
       columns.add(new Cells(frame.columns().get(i), steps.get(i), block));
     }
     for (int row = 0; row < frame.rows(); row++) {
-      if (convert(row, columns)) {
+      if (!convert(row, columns)) {
+        continue;
+      }
+      Fault fault = otherFaults.apply(row);
+      if (fault == null) {
         sourceRows[block.rows()] = row;
         block.endRow();
+      } else {
+        block.cancelRow();
+        refuse(fault);
       }
     }
   }

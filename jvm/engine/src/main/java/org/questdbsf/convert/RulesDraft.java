@@ -17,6 +17,7 @@ final class RulesDraft {
   Set<String> givenAsNull = Set.of();
   boolean cutsTimes;
   boolean ignoresRecord;
+  UncheckedRows unchecked;
 
   /** Starts from rules that allow no lossy conversion. */
   RulesDraft() {}
@@ -33,6 +34,7 @@ final class RulesDraft {
     givenAsNull = from.givenAsNull();
     cutsTimes = from.cutsTimes();
     ignoresRecord = from.ignoresRecord();
+    unchecked = from.unchecked();
   }
 
   ConversionRules build() {
@@ -47,6 +49,7 @@ final class RulesDraft {
         namesOptions,
         givenAsNull,
         cutsTimes,
-        ignoresRecord);
+        ignoresRecord,
+        unchecked);
   }
 }

@@ -464,11 +464,7 @@ public enum WarningCode {
   TEXT_PADDED(
       Kind.PROCESS,
       "`Sender` pads strings with spaces, because Spark created their column as `CHAR(n)`.",
-      "To store them as they are, set `record_types=off`."),
-  NULL_STORED_AS_ZERO(
-      Kind.PROCESS,
-      "`Sender` stores `None` as false or 0, because the column's type has no null.",
-      "Give a value, or use a type that has a null.");
+      "To store them as they are, set `record_types=off`.");
 
   private enum Kind {
     /** Something that the owner of a read or write may accept. */

@@ -3,7 +3,6 @@ package org.questdbsf.sender;
 import java.math.BigDecimal;
 import java.util.UUID;
 import org.questdbsf.convert.ColumnConverter;
-import org.questdbsf.convert.ColumnType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 
@@ -12,6 +11,8 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * its cells for each row, so nobody may keep one.
  */
 final class Cell {
+  private static final String DATE = "date"; // the value of a timestamp that stands for a day
+
   final String name; // empty for the designated timestamp, but also if a column's name is invalid
   final boolean designated;
   final QwpType type; // null for a null
@@ -42,20 +43,30 @@ final class Cell {
     return new Cell(name, false, type, 0, value);
   }
 
-  /** A null, which may or may not become false or 0 in a column without nulls. */
-  static Cell ofNull(String name, boolean mayBeZero) {
-    return new Cell(name, false, null, mayBeZero ? 1 : 0, null);
+  static Cell ofNull(String name) {
+    return new Cell(name, false, null, 0, null);
   }
 
-  boolean mayBeZero() {
-    return bits != 0;
+  /** A day, as its midnight in UTC. */
+  static Cell ofDate(String name, long micros) {
+    return new Cell(name, false, QwpType.TIMESTAMP, micros, DATE);
   }
 
-  /** The type of a column for it. Not for a null or an array. */
-  ColumnType columnType() {
-    return value instanceof BigDecimal number
-        ? new ColumnType(type, ColumnType.digits(type), Math.max(0, number.scale()))
-        : ColumnType.of(type);
+  Cell asDesignated() {
+    return new Cell("", true, type, bits, value);
+  }
+
+  boolean isDate() {
+    return DATE.equals(value);
+  }
+
+  /** Whether a text column would hold it as text that no longer compares as the value does. */
+  boolean isOrderedUnlikeText() {
+    return switch (type) {
+      case BOOLEAN, LONG, DECIMAL256, TIMESTAMP, TIMESTAMP_NANOS -> true;
+      case DOUBLE -> !isNan();
+      default -> false;
+    };
   }
 
   boolean isNan() {

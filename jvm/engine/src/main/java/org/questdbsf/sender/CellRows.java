@@ -1,18 +1,11 @@
 package org.questdbsf.sender;
 
-import java.util.List;
-import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.admission.TableRules;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
-import org.questdbsf.runtime.WarnOnce;
-import org.questdbsf.runtime.WarningLog;
-import org.slf4j.Logger;
 
 /**
  * Fills rows whose values may have another type from one row to the next. Producer's thread only.
@@ -25,29 +18,19 @@ import org.slf4j.Logger;
  * which leaves its refusal to the usual checks.
  */
 final class CellRows {
-  private static final Logger LOG = EscapingLogger.of(Sender.class);
-
   private final RowWriter writer;
   private final PlainTables tables; // null if the caller supplied the admission check
-  private final WarnOnce warnings;
 
   /** The first value of a row that was not written. */
   private record Fault(Cell cell, SfException error) {}
 
-  CellRows(RowWriter writer, PlainTables tables, WarnOnce warnings) {
+  CellRows(RowWriter writer, PlainTables tables) {
     this.writer = writer;
     this.tables = tables;
-    this.warnings = warnings;
   }
 
   /** Sets the values of the open row, or throws as {@link Row} does. */
   void fill(String table, Cell[] cells) throws InterruptedException {
-    for (int i = 0; i < cells.length; i++) {
-      if (cells[i].type == null) {
-        judgeNulls(table, cells);
-        break;
-      }
-    }
     MixedColumns mixed = writer.mixedColumns(false);
     if (mixed == null) {
       Fault fault = put(cells, null, null);
@@ -59,9 +42,7 @@ final class CellRows {
       writer.restart(false);
       mixed = writer.mixedColumns(true);
     }
-    if (putConverted(table, cells, mixed)) {
-      mixed.warnOfText(table, cells);
-    } else if (put(cells, null, null) != null) {
+    if (!putConverted(table, cells, mixed) && put(cells, null, null) != null) {
       writer.restart(true);
       Fault fault = put(cells, null, null);
       if (fault != null) {
@@ -157,37 +138,12 @@ final class CellRows {
       cell.put(out);
       return;
     }
+    if (converter.target().isText() && cell.isOrderedUnlikeText()) {
+      throw ColumnConverter.invalid("the value would become text in " + converter.target().ddl());
+    }
     cell.convert(converter, out);
     if (cell.isNan()) {
       writer.giveNull(cell.name);
-    }
-  }
-
-  /**
-   * In a column without a null, None has always become false or 0. Other nulls become NaN there,
-   * which the usual checks refuse.
-   */
-  private void judgeNulls(String table, Cell[] cells) throws InterruptedException {
-    TableRules rules = rules(table, cells, false);
-    for (int i = 0; rules != null && rules.hasColumnsWithoutNull() && i < cells.length; i++) {
-      Cell cell = cells[i];
-      ColumnRules column = cell.type == null ? rules.column(cell.name) : null;
-      if (column == null || column.type().hasNull()) {
-        continue;
-      }
-      if (!cell.mayBeZero()) {
-        cells[i] = Cell.of(cell.name, QwpType.DOUBLE, Double.doubleToRawLongBits(Double.NaN));
-      } else if (column.type().type() != QwpType.CHAR
-          && warnings.isFirst(CellRows.class, List.of(table, column.name()))) {
-        WarningLog.warn(
-            LOG,
-            WarningCode.NULL_STORED_AS_ZERO,
-            "Table '{}', column '{}': {} has no null, so None is stored as false or 0. Give it a"
-                + " value, or use a type with a null.",
-            table,
-            column.name(),
-            column.type().ddl());
-      }
     }
   }
 

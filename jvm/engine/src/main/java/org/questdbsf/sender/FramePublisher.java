@@ -63,23 +63,27 @@ final class FramePublisher {
     this.encoder = new MessageEncoder((int) Math.min(config.initBufSize(), outbox.segmentLimit()));
   }
 
+  /** Refuses a whole block if its table is known not to take one of its unpublished rows. */
+  void validate(TableBlock block, Set<String> nulls, long firstNumber) throws InterruptedException {
+    int step = config.frameRows();
+    for (int from = block.published(); tables != null && from < block.rows(); from += step) {
+      int to = Math.min(block.rows(), from + step);
+      var rows = new RowValidator.Rows(block, from, to, TableSpec.Origin.CHECKED, nulls, null);
+      tables.validate(rows, firstNumber);
+    }
+  }
+
   /**
    * Publishes a block's completed, unpublished rows and clears the block; see {@link
    * Sender#publish}.
    *
-   * @param origin SPARSE for rows that {@link #validateLastRow} has passed
+   * @param origin SPARSE for rows that {@link #validateLastRow} has passed, and CHECKED after
+   *     {@link #validate}
    * @param firstNumber the number of the block's first row in error messages
    * @return FSN of the newest frame
    */
   long publish(TableBlock block, TableSpec.Origin origin, long firstNumber, OnTooLarge onTooLarge)
       throws InterruptedException {
-    if (tables != null && origin != TableSpec.Origin.SPARSE) {
-      for (int from = block.published(); from < block.rows(); from += config.frameRows()) {
-        int to = Math.min(block.rows(), from + config.frameRows());
-        tables.validate(
-            new RowValidator.Rows(block, from, to, origin, Set.of(), null), firstNumber);
-      }
-    }
     if (tables != null && tables.isNew(block)) {
       tables.register(block, origin);
     }

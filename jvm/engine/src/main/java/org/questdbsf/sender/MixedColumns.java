@@ -1,12 +1,9 @@
 package org.questdbsf.sender;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import org.questdbsf.admission.ColumnRules;
 import org.questdbsf.admission.TableRules;
-import org.questdbsf.admission.TextColumn;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
@@ -27,7 +24,6 @@ import org.questdbsf.qwp.encode.TableBlock;
 final class MixedColumns {
   private final Map<String, ColumnType> firstTypes = new HashMap<>(); // by folded name
   private final Map<String, ColumnConverter> converters = new HashMap<>();
-  private final Set<String> warnedOf = new HashSet<>();
   private TableRules table;
 
   /** Remembers the types of a block that another may replace. */
@@ -68,25 +64,6 @@ final class MixedColumns {
     return type == null || type.type() == QwpType.CHAR
         ? null
         : ColumnRules.of(column, type).converter(column, ConversionRules.PLAIN);
-  }
-
-  /** Warns of numbers, booleans and timestamps that became text here, unseen by the send loop. */
-  void warnOfText(String tableName, Cell[] cells) {
-    for (Cell cell : cells) {
-      if (cell.type == null
-          || cell.type == QwpType.VARCHAR
-          || cell.type == QwpType.SYMBOL
-          || cell.isNan()) {
-        continue;
-      }
-      ColumnConverter converter = converters.get(cell.name);
-      if (converter != null && converter.target().isText() && !warnedOf.contains(cell.name)) {
-        table
-            .asText(tableName, ColumnRules.of(cell.name, converter.target()), cell.columnType())
-            .filter(text -> warnedOf.add(cell.name))
-            .ifPresent(TextColumn::logOnce);
-      }
-    }
   }
 
   /** The type of the buffer for a converter's values. Small integers would have no null. */

@@ -46,6 +46,11 @@ public final class PackedRows {
     sender.addRow(names[0], count == cells.length ? cells : Arrays.copyOf(cells, count), whole);
   }
 
+  /** Announces that a column of whole blocks has dates. The empty name is the timestamp's. */
+  public void expectDates(String table, String column) {
+    sender.tables().noteDates(table, column, true);
+  }
+
   /**
    * Prepares for rows of one fixed layout.
    *
@@ -149,14 +154,12 @@ public final class PackedRows {
     if (index + 1 < names.length) {
       return cell(names[index + 1], type, in);
     }
-    Cell time = cell("", type, in);
-    return type == '-' ? null : new Cell("", true, time.type, time.bits, null);
+    return type == '-' ? null : cell("", type, in).asDesignated();
   }
 
   private static Cell cell(String name, byte type, ByteBuffer in) {
     return switch (type) {
-      case '-' -> Cell.ofNull(name, true);
-      case '?' -> Cell.ofNull(name, false);
+      case '-' -> Cell.ofNull(name);
       case 's', 'v', 'S', 'V' -> {
         int length = type == 's' || type == 'v' ? in.getInt() : in.get() & 0xFF;
         QwpType wire = type == 's' || type == 'S' ? QwpType.SYMBOL : QwpType.VARCHAR;
@@ -168,6 +171,7 @@ public final class PackedRows {
       case 'l' -> Cell.of(name, QwpType.LONG, in.getLong());
       case 'd' -> Cell.of(name, QwpType.DOUBLE, in.getLong());
       case 't' -> Cell.of(name, QwpType.TIMESTAMP, in.getLong());
+      case 'D' -> Cell.ofDate(name, in.getLong());
       case 'T' -> Cell.of(name, QwpType.TIMESTAMP, micros(in));
       case 'n' -> Cell.of(name, QwpType.TIMESTAMP_NANOS, in.getLong());
       case 'e' -> Cell.of(name, QwpType.DECIMAL256, new BigDecimal(text(in)));

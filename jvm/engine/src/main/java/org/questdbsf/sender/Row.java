@@ -14,7 +14,8 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * The row started by {@link Sender#table}. Set its columns, then call {@link #at} or {@link
  * #atNow}. A sender has one open row at a time and reuses this object.
  *
- * <p>Columns that get no value are null in this row; a column set twice keeps its first value. A
+ * <p>Columns that get no value are null in this row, unless that would invent or erase a value; see
+ * the keys {@code allow} and {@code nulls_boolean}. A column set twice keeps its first value. A
  * null reference means null. Setters throw {@link SfException} with NAME_INVALID, TYPE_CONFLICT or
  * VALUE_INVALID; the row then stays open, so you can correct or cancel it.
  */
@@ -50,7 +51,7 @@ public final class Row {
 
   /**
    * Says that this row has no value for a column of any type. A DEDUP key must be given, if only in
-   * this way; for other columns this is the same as leaving them out.
+   * this way. So must a column whose stored value an upsert is to erase.
    */
   public Row nullColumn(String column) {
     writer.giveNull(column);
@@ -62,18 +63,18 @@ public final class Row {
     writer.giveNull(buffer.name());
   }
 
-  /** Sets a BOOLEAN column. The type has no null, so an unset value is false. */
+  /** Sets a BOOLEAN column. The type has no null, so each row must set it. */
   public Row boolColumn(String column, boolean value) {
     writer.column(column, QwpType.BOOLEAN).putBoolean(value);
     return this;
   }
 
-  /** Sets a BYTE column. An unset value is 0. */
+  /** Sets a BYTE column. The type has no null, so each row must set it. */
   public Row byteColumn(String column, byte value) {
     return integer(column, QwpType.BYTE, value);
   }
 
-  /** Sets a SHORT column. An unset value is 0. */
+  /** Sets a SHORT column. The type has no null, so each row must set it. */
   public Row shortColumn(String column, short value) {
     return integer(column, QwpType.SHORT, value);
   }

@@ -18,6 +18,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.metadata.TableState;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -49,7 +50,21 @@ final class RowValidator {
    * @param nulls the folded names of the columns given as null
    * @param cells the values, if this is one row and they are at hand; or null
    */
-  record Rows(TableBlock block, int from, int to, Origin origin, Set<String> nulls, Cell[] cells) {}
+  record Rows(TableBlock block, int from, int to, Origin origin, Set<String> nulls, Cell[] cells) {
+    /** Whether they certainly set every column of the block. Cheap. */
+    boolean fillAllColumns() {
+      if (cells == null || cells.length == 0) {
+        return origin != Origin.SPARSE;
+      }
+      int values = cells.length - (cells[cells.length - 1].designated ? 1 : 0);
+      return nulls.isEmpty() && values == block.columns().size();
+    }
+
+    TimeSpan times() {
+      long newest = block.designatedType() == null ? Long.MAX_VALUE : block.newestMicros(from, to);
+      return new TimeSpan(block.oldestPossibleMicros(from, to), newest);
+    }
+  }
 
   private final KnownTables tables;
   private final boolean refusesValues;
@@ -71,16 +86,19 @@ final class RowValidator {
    *
    * @param firstNumber the number of the block's first row in error messages; negative for none
    * @param ignoresRecord whether the table is written with {@code record_types=off}
+   * @return the table that takes them; null if the server does not tell
    * @throws SfException VALUE_INVALID or TABLE_MISMATCH
    */
-  void check(Rows rows, long firstNumber, boolean ignoresRecord) throws InterruptedException {
+  TableState check(Rows rows, long firstNumber, boolean ignoresRecord) throws InterruptedException {
     String table = rows.block.table();
     long oldest = rows.block.oldestPossibleMicros(rows.from, rows.to);
-    if (fault(rows, tables.seen(table, oldest), oldest, ignoresRecord) == null) {
-      return;
+    TableState state = tables.seen(table, oldest);
+    if (fault(rows, state, oldest, ignoresRecord) == null) {
+      return state;
     }
     // The table may have been corrected since it was last seen.
-    ConvertedFrame.Fault fault = fault(rows, tables.recheck(table, oldest), oldest, ignoresRecord);
+    state = tables.recheck(table, oldest);
+    ConvertedFrame.Fault fault = fault(rows, state, oldest, ignoresRecord);
     if (fault != null) {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
@@ -88,6 +106,7 @@ final class RowValidator {
       String message = "table '%s'%s%s".formatted(table, place, FaultText.withCure(table, fault));
       throw new SfException(fault.error().code(), message);
     }
+    return state;
   }
 
   /** Forgets the checked schemas of some blocks, which would keep these alive. */
@@ -105,7 +124,7 @@ final class RowValidator {
       return null;
     }
     CheckedSchema schema =
-        checkedSchema(rows.block, rows.origin, nullKeys(rows.nulls, table), table, ignoresRecord);
+        checkedSchema(rows.block, rows.origin, nullKeys(rows, table), table, ignoresRecord);
     boolean fits = schema.checks != null && pass(rows.cells, schema.checks);
     for (int i = 0; fits && i < schema.needValues.size(); i++) {
       fits = !schema.needValues.get(i).hasNulls(rows.from, rows.to);
@@ -158,13 +177,13 @@ final class RowValidator {
   }
 
   /** Only the nulls of keys change a check, so a table has few checked schemas. */
-  private static Set<String> nullKeys(Set<String> nulls, TableState table) {
-    if (nulls.isEmpty() || table.table() == null) {
+  private static Set<String> nullKeys(Rows rows, TableState table) {
+    if (rows.nulls.isEmpty() || rows.origin != Origin.SPARSE || table.table() == null) {
       return Set.of();
     }
     Set<String> keys = new TreeSet<>();
     table.table().dedupKeys().forEach(key -> keys.add(Names.fold(key)));
-    keys.retainAll(nulls);
+    keys.retainAll(rows.nulls);
     return keys;
   }
 

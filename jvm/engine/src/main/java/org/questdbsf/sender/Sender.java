@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Set;
 import org.questdbsf.Stable;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.SenderConfig;
@@ -31,7 +32,8 @@ import org.questdbsf.status.SenderState;
  * to them. Each value is stored exactly, converted if the column has another type, or its row is
  * refused: at once if the table is known, else by the send loop, which drops it as a dead letter or
  * fails with TABLE_MISMATCH. A sender that has both a place for dead letters and an error handler
- * leaves all values that do not fit to the send loop. A row that the table's TTL discards is not
+ * leaves all values that do not fit to the send loop. A row is also rejected if it would invent or
+ * erase a value, or store a number as text. A row that the table's TTL discards is not
  * refused, but counted in {@link SenderCounters#rowsDropped} when it is sent.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
@@ -58,7 +60,7 @@ public final class Sender implements AutoCloseable {
     this.publisher = new FramePublisher(config, outbox, tables);
     this.rows = new RowWriter(config, context.clock(), outbox, publisher, tables);
     this.row = new Row(this, rows);
-    this.cellRows = new CellRows(rows, tables, context.warnOnce());
+    this.cellRows = new CellRows(rows, tables);
   }
 
   Delivery delivery() {
@@ -104,6 +106,11 @@ public final class Sender implements AutoCloseable {
     } finally {
       rows.cancel();
     }
+  }
+
+  /** Null if the caller supplied the admission check. */
+  PlainTables tables() {
+    return tables;
   }
 
   void endRow() throws InterruptedException {
@@ -226,9 +233,20 @@ public final class Sender implements AutoCloseable {
    * @param firstNumber the number of the block's first row in error messages
    */
   public long publish(TableBlock block, long firstNumber) throws InterruptedException {
+    return publish(block, firstNumber, Set.of());
+  }
+
+  /**
+   * As {@link #publish(TableBlock, long)}.
+   *
+   * @param nulls folded names of the columns that the block lacks because all their values are null
+   */
+  public long publish(TableBlock block, long firstNumber, Set<String> nulls)
+      throws InterruptedException {
     checkError();
     delivery.checkOpen();
     try {
+      publisher.validate(block, nulls, firstNumber);
       long fsn = publisher.publish(block, TableSpec.Origin.CHECKED, firstNumber, Sender::refuse);
       rows.forgetIdle();
       return fsn;

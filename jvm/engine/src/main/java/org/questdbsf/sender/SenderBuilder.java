@@ -71,8 +71,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
       PlainTables tables =
           check == null
               ? null
-              : new PlainTables(
-                  check, delivery.targetFile(), validator(check, delivery), !config.recordTypes());
+              : new PlainTables(check, delivery, validator(check, delivery), config);
       Sender sender = new Sender(config, context, delivery, tables);
       delivery.start();
       Adoption adoption = adoption();

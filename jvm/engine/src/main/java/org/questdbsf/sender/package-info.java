@@ -4,7 +4,8 @@
  * that {@code drain_orphans} enables), then the classes that write rows to its {@code Outbox}:
  * {@link org.questdbsf.sender.Row}, {@code RowWriter}, {@code FilledBlocks}, {@code
  * FramePublisher}, {@code PlainTables} (registers tables for checking), {@code RowValidator}
- * (rejects rows that do not fit their table). {@code PackedRows} takes the rows of Python, and
+ * (rejects rows that do not fit their table), {@code PlainValues} (rejects rows that would invent
+ * or erase a value), {@code DateColumns}. {@code PackedRows} takes the rows of Python, and
  * {@code CellRows} with {@code MixedColumns} lets their types vary. {@link
  * org.questdbsf.sender.BuildInfo} reports the running version.
  *

@@ -23,6 +23,7 @@ import org.questdbsf.config.Addresses;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.UncheckedRows;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
@@ -304,6 +305,9 @@ public record SlotTarget(
     rules.put(ConversionRules.CUTS_TIMES, "false");
     rules.put(ConversionRules.IGNORES_RECORD, "false");
     rules.replaceAll((key, value) -> map.getOrDefault(prefix + key, value));
+    UncheckedRows.KEYS.stream()
+        .filter(key -> map.containsKey(prefix + key))
+        .forEach(key -> rules.put(key, map.get(prefix + key)));
     return ConversionRules.fromMap(rules);
   }
 

@@ -49,6 +49,9 @@ class KeysReachTest {
     other("sf_max_total_bytes", "12m");
     other("auto_flush", "off");
     other("record_types", "off");
+    other("allow", "COLUMNS_OMITTED");
+    List.of("boolean", "byte", "short").forEach(type -> other("nulls_" + type, "zero"));
+    other("ntz_zone", "UTC");
     other("request_durable_ack", "on");
     other("initial_connect_retry", "on");
     other("sf_dir", "/sf");

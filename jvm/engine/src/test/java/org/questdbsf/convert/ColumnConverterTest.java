@@ -10,6 +10,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
@@ -87,7 +88,11 @@ class ColumnConverterTest {
             true,
             Set.of("key"),
             true,
-            true);
+            true,
+            new UncheckedRows(
+                Set.of("key", "price"),
+                Set.of(QwpType.BYTE),
+                new Allowed(Set.of(ErrorCode.COLUMNS_OMITTED))));
     assertEquals(rules, new RulesDraft(rules).build());
     assertEquals(rules, ConversionRules.fromMap(rules.toMap()));
     assertEquals(2000, converter("TIMESTAMP", rules).timeOfNumber(2));

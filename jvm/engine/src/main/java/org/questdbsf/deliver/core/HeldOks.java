@@ -103,7 +103,8 @@ final class HeldOks {
     if (next.fallsShort()) {
       questioned = ok;
       tables.unproven(audit.unprovenTable());
-    } else if (verdict == OkAudit.Evidence.PROVEN || !tables.checksAll()) {
+    } else if (verdict == OkAudit.Evidence.PROVEN && !tables.awaitsRecord()
+        || !tables.checksAll()) {
       if (held.isEmpty()) {
         return false;
       }

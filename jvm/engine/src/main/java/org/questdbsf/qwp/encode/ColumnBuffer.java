@@ -275,6 +275,15 @@ public final class ColumnBuffer {
     return type == QwpType.TIMESTAMP_NANOS ? time / 1000 : time;
   }
 
+  /** Whether a row that has a value holds NaN, which QuestDB reads as null. */
+  public boolean isNan(int row) {
+    return type == QwpType.DOUBLE
+        ? Double.isNaN(Double.longBitsToDouble(LittleEndian.getLong(fixed.data, row * Long.BYTES)))
+        : type == QwpType.FLOAT
+            && Float.isNaN(
+                Float.intBitsToFloat(LittleEndian.getInt(fixed.data, row * Float.BYTES)));
+  }
+
   /** Whether the current row has a value. */
   public boolean hasValue() {
     return rows.hasValue(block.rows());

@@ -83,6 +83,9 @@ public final class Sandbox implements AutoCloseable {
     keys.keySet().retainAll(OF_CONNECTION);
     keys.put(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, Long.toString(PATIENCE_MILLIS));
     keys.put(ConnectKey.ACK_TIMEOUT_MILLIS, Long.toString(PATIENCE_MILLIS));
+    // Some rows of a trial set only a few of their table's columns.
+    List.of(ConnectKey.NULLS_BOOLEAN, ConnectKey.NULLS_BYTE, ConnectKey.NULLS_SHORT)
+        .forEach(key -> keys.put(key, "zero"));
     return SenderConfig.of(keys);
   }
 

@@ -1,0 +1,191 @@
+package org.questdbsf.admission;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.KafkaKeys;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+
+/**
+ * The rules that keep a plain sender from inventing or erasing values, and their errors. The
+ * producer applies them to each row, and {@link UncheckedFrames} to the rows of an outage.
+ */
+public final class PlainRules {
+  private static final List<QwpType> WITHOUT_NULL =
+      List.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT);
+
+  private final String name;
+  private final TableDescription table;
+  private final Set<QwpType> zeros;
+  private final Allowed allowed;
+  private final Map<String, String> types = new HashMap<>(); // by folded name
+
+  /**
+   * Creates the rules for one description of a table.
+   *
+   * @param table null if it does not exist, or SQL is off
+   * @param zeros the types whose missing values may become false or 0
+   */
+  public PlainRules(String name, TableDescription table, Set<QwpType> zeros, Allowed allowed) {
+    this.name = name;
+    this.table = table;
+    this.zeros = zeros;
+    this.allowed = allowed;
+    if (table != null) {
+      table.columns().forEach((column, type) -> types.put(Names.fold(column), type));
+    }
+  }
+
+  TableDescription table() {
+    return table;
+  }
+
+  /** The table's columns, without its timestamp and its keys, which {@link MissingKeys} covers. */
+  public List<String> valueColumns() {
+    if (table == null) {
+      return List.of();
+    }
+    List<String> keys = table.dedupKeys().stream().map(Names::fold).toList();
+    return table.columns().keySet().stream()
+        .filter(column -> !keys.contains(Names.fold(column)))
+        .filter(column -> !column.equals(table.designated().orElse(null)))
+        .toList();
+  }
+
+  /** The type of one of the table's columns, if every row must give it a value; otherwise null. */
+  public QwpType needingValue(String column) {
+    String type = table.columns().get(column);
+    return WITHOUT_NULL.stream()
+        .filter(one -> one.name().equals(type) && needsValue(one))
+        .findAny()
+        .orElse(null);
+  }
+
+  private boolean needsValue(QwpType type) {
+    return WITHOUT_NULL.contains(type) && !zeros.contains(type);
+  }
+
+  /** Whether the server would add a column that invents a value for every stored row. */
+  public boolean fillsOnAdding(String column, QwpType type) {
+    return needsValue(type) && !types.containsKey(Names.fold(column));
+  }
+
+  /** With row IDs or Kafka's keys, only a retry replaces a row. */
+  public boolean protectsStoredValues() {
+    return !allowed.lifts(ErrorCode.COLUMNS_OMITTED)
+        && table != null
+        && !table.dedupKeys().isEmpty()
+        && !KafkaKeys.areAmong(table.dedupKeys())
+        && !hasRowIds();
+  }
+
+  /** Whether each row needs a value in {@code sf_row_id}. */
+  public boolean needsRowIds() {
+    return !allowed.lifts(ErrorCode.NULL_DEDUP_KEY) && table != null && hasRowIds();
+  }
+
+  private boolean hasRowIds() {
+    return table.dedupKeys().stream().anyMatch(TableSpec.ROW_ID::equalsIgnoreCase);
+  }
+
+  public SfException nullRowId() {
+    return Allowed.rejection(
+        ErrorCode.NULL_DEDUP_KEY,
+        ("A row for table '%s' has a null sf_row_id. That is a deduplication key, so the row would"
+                + " replace others with its timestamp and no ID. Give each row a new random UUID.")
+            .formatted(name),
+        "To store null IDs");
+  }
+
+  public SfException missing(String column, QwpType type) {
+    return mismatch(
+        "Column '%s' of table '%s' is %s, which has no null, and a row has no value for it. Give"
+            + " it a value. To store %s instead, set %s.",
+        column, name, type, zero(type), option(type));
+  }
+
+  public SfException added(String column, QwpType type) {
+    return mismatch(
+        "The rows would add column '%s' to table '%s' as %s, which has no null, so its other rows"
+            + " would read %s. To keep them null, write the values as integers of type INT or"
+            + " LONG. To accept %4$s, set %s.",
+        column, name, type, zero(type), option(type));
+  }
+
+  public SfException erased(String column) {
+    return Allowed.rejection(
+        ErrorCode.COLUMNS_OMITTED,
+        ("A row lacks column '%s' of table '%s', which may have a value at the row's timestamp. An"
+                + " upsert replaces the whole row, and would erase that value. Write all columns.")
+            .formatted(column, name),
+        "To erase it, pass an explicit null. To accept every omission");
+  }
+
+  /**
+   * The error for numbers, booleans or timestamps in a text column; empty for any other pair.
+   *
+   * @param parameter the values' scale, precision or dimensions
+   */
+  public Optional<SfException> asText(String column, QwpType type, int parameter) {
+    int digits = ColumnType.digits(type);
+    ColumnType values =
+        digits > 0 ? new ColumnType(type, digits, parameter) : new ColumnType(type, parameter, 0);
+    return Optional.ofNullable(types.get(Names.fold(column)))
+        .flatMap(ColumnType::find)
+        .flatMap(stored -> TextColumn.of(name, column, table.dedupKeys(), stored, values))
+        .map(
+            text ->
+                mismatch(
+                    "Column '%s' of table '%s' is %s, so its %s values would be stored and"
+                        + " compared as text. If that is intended, write them as strings."
+                        + " Otherwise %s.",
+                    column, name, text.fix().from().ddl(), type, text.fix().advice()));
+  }
+
+  /** The error if the table has other keys than a request to create it; otherwise empty. */
+  public static Optional<SfException> otherKeys(TableSpec spec, TableDescription table) {
+    if (table == null || spec.dedupKeys().isEmpty()) {
+      return Optional.empty();
+    }
+    Set<String> wanted = DedupKeyRepair.requestedKeys(spec, table);
+    if (!wanted.isEmpty() && TableCompatibility.sameNames(wanted, table.dedupKeys())) {
+      return Optional.empty();
+    }
+    // Without one of its keys, the table would merge stored rows.
+    boolean onlyAdds =
+        !wanted.isEmpty()
+            && table.dedupKeys().stream()
+                .allMatch(key -> wanted.stream().anyMatch(key::equalsIgnoreCase));
+    return Optional.of(
+        mismatch(
+            "Table '%s' has the deduplication keys %s, but dedup_keys requests %s. To accept the"
+                + " table's keys, omit dedup_keys. Otherwise %s.",
+            table.name(),
+            table.dedupKeys(),
+            spec.dedupKeys(),
+            onlyAdds
+                ? "run " + TableCompatibility.enableKeys(table.name(), wanted)
+                : "write to a new table"));
+  }
+
+  private static String zero(QwpType type) {
+    return type == QwpType.BOOLEAN ? "false" : "0";
+  }
+
+  private static String option(QwpType type) {
+    return "nulls_" + type.name().toLowerCase(Locale.ROOT) + "=zero";
+  }
+
+  private static SfException mismatch(String format, Object... arguments) {
+    return new SfException(ErrorCode.TABLE_MISMATCH, format.formatted(arguments));
+  }
+}

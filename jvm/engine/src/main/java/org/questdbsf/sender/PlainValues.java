@@ -1,0 +1,247 @@
+package org.questdbsf.sender;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.questdbsf.admission.HeldValues;
+import org.questdbsf.admission.KnownTables;
+import org.questdbsf.admission.PlainRules;
+import org.questdbsf.admission.TableSpec.Origin;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.sender.RowValidator.Rows;
+
+/**
+ * Applies the {@link PlainRules} to the rows of one table. They protect the columns that the table
+ * had at its first use, and those that this sender has written. So a column that someone else adds
+ * does not stop a running sender. Producer's thread only.
+ */
+final class PlainValues {
+  /** A column that a row may not leave out. */
+  private static final class Guarded {
+    final String name;
+    final int index; // its place in the block, or -1
+    final QwpType needed; // its type if that has no null; null if only stored values are at risk
+    long emptyAfter = Long.MAX_VALUE; // it is known to have no values after this time
+
+    Guarded(String name, int index, QwpType needed) {
+      this.name = name;
+      this.index = index;
+      this.needed = needed;
+    }
+  }
+
+  /** The outcome for some rows. Without an error, they are accepted. */
+  record Verdict(SfException error, boolean checked) {
+    static final Verdict PASSED = new Verdict(null, true);
+    static final Verdict UNCHECKED = new Verdict(null, false);
+  }
+
+  private final KnownTables tables;
+  private final Set<QwpType> zeros;
+  private final Allowed allowed;
+
+  // All names are folded.
+  private String identity; // null until the table is seen
+  private final Set<String> first = new HashSet<>();
+  private final Map<String, QwpType> written = new HashMap<>();
+  private final Map<String, TimeSpan> inBlocks = new HashMap<>(); // which SQL may not show yet
+  private final Set<String> addedByOthers = new HashSet<>();
+  private HeldValues held = new HeldValues();
+  private boolean hasRows;
+  private Layout accepted = new Layout(null);
+
+  // Valid for one block's columns and one description.
+  private Layout prepared = new Layout(null);
+  private TableState state;
+  private PlainRules rules;
+  private final List<Guarded> guarded = new ArrayList<>();
+  private final List<Integer> suspects = new ArrayList<>(); // new without a null, or not text
+  private boolean lacksGuarded;
+  private Integer rowIds; // their place in the block, or -1; null if the table needs none
+
+  PlainValues(KnownTables tables, Set<QwpType> zeros, Allowed allowed) {
+    this.tables = tables;
+    this.zeros = zeros;
+    this.allowed = allowed;
+  }
+
+  /** Asks the server only at the first omission or addition of a column. */
+  @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
+  Verdict check(Rows rows, TableState now) throws InterruptedException {
+    if (now != state || !prepared.isOf(rows.block())) {
+      prepare(rows.block(), now);
+    }
+    if (rowIds != null
+        && (rowIds < 0 || rows.block().columns().get(rowIds).hasNulls(rows.from(), rows.to()))) {
+      return rejected(rules.nullRowId());
+    }
+    Verdict verdict = Verdict.PASSED;
+    for (int i = 0; verdict.error == null && i < suspects.size(); i++) {
+      verdict = worse(verdict, checkGiven(rows, rows.block().columns().get(suspects.get(i))));
+    }
+    if (lacksGuarded || !guarded.isEmpty() && !rows.fillAllColumns()) {
+      long oldest = rows.block().oldestPossibleMicros(rows.from(), rows.to());
+      for (int i = 0; verdict.error == null && i < guarded.size(); i++) {
+        Guarded column = guarded.get(i);
+        if (column.needed != null || oldest <= column.emptyAfter) {
+          verdict = worse(verdict, checkOmitted(rows, column));
+        }
+      }
+    }
+    return verdict;
+  }
+
+  private static Verdict worse(Verdict one, Verdict other) {
+    return other.error != null || one.checked ? other : one;
+  }
+
+  private Verdict checkGiven(Rows rows, ColumnBuffer column) throws InterruptedException {
+    String name = column.name();
+    if (!rules.fillsOnAdding(name, column.type())) {
+      for (int row = rows.from(); row < rows.to(); row++) {
+        if (!column.hasNulls(row, row + 1) && !column.isNan(row)) {
+          return rejected(rules.asText(name, column.type(), column.parameter()).orElseThrow());
+        }
+      }
+      return Verdict.PASSED;
+    }
+    if (written.containsKey(Names.fold(name))) {
+      return Verdict.PASSED;
+    }
+    TimeSpan stored = hasRows || state.table() == null ? TimeSpan.NONE : ask(name, Long.MIN_VALUE);
+    if (stored == null) {
+      return Verdict.UNCHECKED;
+    }
+    return hasRows || !stored.isEmpty()
+        ? rejected(rules.added(name, column.type()))
+        : Verdict.PASSED;
+  }
+
+  private Verdict checkOmitted(Rows rows, Guarded column) throws InterruptedException {
+    // A null in a whole block is explicit, and its conversion judges it.
+    if (column.index >= 0
+        && (rows.origin() != Origin.SPARSE
+            || !rows.block().columns().get(column.index).hasNulls(rows.from(), rows.to()))) {
+      return Verdict.PASSED;
+    } else if (column.needed != null) {
+      return rejected(rules.missing(column.name, column.needed));
+    }
+    String folded = Names.fold(column.name);
+    if (rows.nulls().contains(folded)) {
+      return Verdict.PASSED;
+    }
+    TimeSpan times = rows.times();
+    TimeSpan own = inBlocks.getOrDefault(folded, TimeSpan.NONE);
+    TimeSpan stored = first.contains(folded) ? held.of(folded, times.oldestMicros()) : own;
+    stored = stored != null ? stored : ask(column.name, times.oldestMicros());
+    if (own.overlaps(times) || stored != null && stored.overlaps(times)) {
+      return rejected(rules.erased(column.name));
+    } else if (stored == null) {
+      return Verdict.UNCHECKED;
+    }
+    long newest = Math.max(times.oldestMicros() - 1, own.plus(stored).newestMicros());
+    column.emptyAfter = Math.min(column.emptyAfter, newest);
+    return Verdict.PASSED;
+  }
+
+  /** Null if the server does not tell within a moment. */
+  private TimeSpan ask(String column, long fromMicros) throws InterruptedException {
+    tables.inquire(state, server -> held.learn(server, List.of(column), fromMicros));
+    return held.of(Names.fold(column), fromMicros);
+  }
+
+  private static Verdict rejected(SfException error) {
+    return new Verdict(error, true);
+  }
+
+  /** Notes rows that the sender has accepted, checked or not. */
+  void accept(Rows rows) {
+    hasRows = true;
+    if (!accepted.isOf(rows.block())) {
+      accepted = new Layout(rows.block());
+      for (ColumnBuffer column : rows.block().columns()) {
+        if (written.putIfAbsent(Names.fold(column.name()), column.type()) == null) {
+          state = null; // there is more to protect
+        }
+      }
+    }
+    if (rows.origin() != Origin.SPARSE && rules != null && rules.protectsStoredValues()) {
+      TimeSpan times = rows.times();
+      for (ColumnBuffer column : rows.block().columns()) {
+        inBlocks.merge(Names.fold(column.name()), times, TimeSpan::plus);
+      }
+    }
+  }
+
+  /** The folded names of the columns that the rules do not protect. */
+  Set<String> addedByOthers() {
+    return addedByOthers;
+  }
+
+  private void prepare(TableBlock next, TableState now) {
+    TableDescription table = now.table();
+    follow(table);
+    prepared = new Layout(next);
+    state = now;
+    rules = new PlainRules(next.table(), table, zeros, allowed);
+    suspects.clear();
+    Map<String, Integer> places = new HashMap<>();
+    for (ColumnBuffer column : next.columns()) {
+      if (rules.fillsOnAdding(column.name(), column.type())
+          || rules.asText(column.name(), column.type(), column.parameter()).isPresent()) {
+        suspects.add(places.size());
+      }
+      places.put(Names.fold(column.name()), places.size());
+    }
+    rowIds = rules.needsRowIds() ? places.getOrDefault(Names.ROW_ID, -1) : null;
+    guarded.clear();
+    addedByOthers.clear();
+    boolean protects = rules.protectsStoredValues();
+    for (String name : rules.valueColumns()) {
+      String folded = Names.fold(name);
+      QwpType needed = rules.needingValue(name);
+      if (!first.contains(folded) && !written.containsKey(folded)) {
+        addedByOthers.add(folded);
+      } else if (needed != null || protects) {
+        guarded.add(new Guarded(name, places.getOrDefault(folded, -1), needed));
+      }
+    }
+    written.forEach(
+        (name, type) -> {
+          if (rules.fillsOnAdding(name, type)) {
+            guarded.add(new Guarded(name, places.getOrDefault(name, -1), type));
+          }
+        });
+    lacksGuarded = guarded.stream().anyMatch(column -> column.index < 0);
+  }
+
+  /** A table that was dropped or replaced is used for the first time again. */
+  private void follow(TableDescription table) {
+    String found = table == null ? null : table.identity();
+    if (Objects.equals(found, identity)) {
+      return;
+    }
+    if (identity != null) {
+      List.of(first, written.keySet(), inBlocks.keySet()).forEach(Set::clear);
+      held = new HeldValues();
+      hasRows = false;
+      accepted = new Layout(null);
+    }
+    identity = found;
+    if (table != null) {
+      table.columns().keySet().forEach(name -> first.add(Names.fold(name)));
+    }
+  }
+}

@@ -1,0 +1,221 @@
+"""A Sender invents and erases no value, whether it is connected or in an outage."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from datetime import date, datetime, timezone
+from pathlib import Path
+from typing import Any
+
+import pandas as pd
+import pyarrow as pa
+import pytest
+
+from questdb_sf import ConfigError, DataError, Micros, QuestDBSfError, Sender, TableError
+from questdb_sf.sender import _packer
+from tests.harness.ports import free_port
+from tests.harness.relay import Relay
+from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
+from tests.harness.server import ServerProcess
+
+KEYED = "DEDUP UPSERT KEYS(ts, id)"
+Send = Callable[..., int]
+
+
+def create(server: ServerProcess, table: str, columns: str, keys: str = "", row: str = "") -> None:
+    """The row has the ID 0 and the time ``START``."""
+    server.sql(
+        f"CREATE TABLE {table} (ts TIMESTAMP, id LONG, {columns}) TIMESTAMP(ts) PARTITION BY DAY WAL {keys}"
+    )
+    if row:
+        server.sql(f"INSERT INTO {table} VALUES ({START}, 0, {row})")
+
+
+@pytest.fixture(params=["connected", "outage"])
+def send(request: Any, server: ServerProcess, table: str, tmp_path: Path) -> Send:
+    """Gives rows to a new sender, each at ``START`` plus its ``at``. Returns how many were rejected."""
+
+    def run(*rows: dict[str, Any], **keys: Any) -> int:
+        raised = 0
+        addr = server.addr if request.param == "connected" else f"127.0.0.1:{free_port()}"
+        retry: Any = "off" if request.param == "connected" else "async"
+        with Sender(
+            f"ws::addr={addr};target_id=one;auto_flush=off;close_flush_timeout_millis=0;",
+            sf_dir=tmp_path,
+            initial_connect_retry=retry,
+            **keys,
+        ) as sender:
+            for row in map(dict, rows):
+                try:
+                    sender.row(table, at=Micros(START + row.pop("at", 0)), columns=row)
+                except (DataError, TableError):
+                    raised += 1
+            assert raised == 0 or request.param == "connected"
+            if request.param == "connected":
+                assert sender.drain(DRAIN_SECONDS) and sender.counters().rows_dropped == 0
+                return raised
+        with open_sender(server, tmp_path, target_id="one") as sender:
+            assert sender.drain(DRAIN_SECONDS)
+            return sender.counters().rows_dropped
+
+    return run
+
+
+def test_an_upsert_erases_only_on_request(server: ServerProcess, table: str, send: Send) -> None:
+    create(server, table, "note VARCHAR, unused DOUBLE[]", KEYED, "'kept', NULL")
+    assert send({"id": 1, "at": 1}, {"id": 0}, {"id": 2, "at": -1}) == 1
+    server.assert_rows(table, "id, note", [[2, None], [0, "kept"], [1, None]])
+    assert send({"id": 0, "note": "again"}, {"id": 0, "note": None}) == 0
+    server.assert_rows(table, "note", [[None]] * 3)
+    assert send({"id": 0, "note": "again"}) == send({"id": 0}, allow=["COLUMNS_OMITTED"]) == 0
+    server.assert_rows(table, "note", [[None]] * 3)
+
+
+def test_write_erases_only_with_explicit_nulls(server: ServerProcess, table: str) -> None:
+    """The values need not be visible yet."""
+    create(server, table, "note VARCHAR", KEYED)
+    rows = pd.DataFrame({"ts": times(2).to_pandas(), "id": [0, 1]})
+    with open_sender(server) as sender:
+        sender.write(rows, table=table, timestamp="ts")
+        sender.write(rows.assign(note="kept"), table=table, timestamp="ts")
+        with pytest.raises(DataError, match=r"COLUMNS_OMITTED.*'note'"):
+            sender.write(rows, table=table, timestamp="ts")
+        sender.write(rows[:1].assign(note=None), table=table, timestamp="ts")
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_rows(table, "note", [[None], ["kept"]])
+
+
+def test_a_type_without_null_needs_a_value(server: ServerProcess, table: str, send: Send) -> None:
+    create(server, table, "paid BOOLEAN, n SHORT")
+    lacking = [{"id": 1, "n": 1}, {"id": 2, "n": 1, "paid": None}, {"id": 3, "paid": True}]
+    assert send({"id": 0, "paid": True, "n": 1}, *lacking) == 3
+    assert send(*({**row, "at": row["id"]} for row in lacking), nulls_boolean="zero") == 1
+    server.assert_rows(table, "id, paid", [[0, True], [1, False], [2, False]])
+
+
+@pytest.mark.parametrize("stored", ["", "1"])
+def test_a_boolean_is_added_only_to_an_empty_table(
+    server: ServerProcess, table: str, send: Send, stored: str
+) -> None:
+    create(server, table, "v LONG", row=stored)
+    assert send({"id": 1, "paid": True}) == (1 if stored else 0)
+    assert send({"id": 2, "paid": True, "sent": True}, nulls_boolean="zero") == 0
+    server.assert_count(table, 2)
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_the_rows_of_a_new_table_all_have_its_boolean(
+    server: ServerProcess, table: str, send: Send, order: int
+) -> None:
+    assert send(*[{"id": 0, "paid": True}, {"id": 1}][::order]) > 0
+    with suppress(RuntimeError):  # no such table or column
+        server.await_applied(table)
+        assert server.sql(f"SELECT id FROM {table} WHERE NOT paid") == []
+
+
+def test_a_null_key_does_not_excuse_an_omitted_one(
+    server: ServerProcess, table: str, send: Send
+) -> None:
+    create(server, table, "v LONG", KEYED)
+    assert send({"id": None, "v": 1}) == 0
+    assert send({"id": None, "v": 1}, {"v": 2}) > 0
+    server.assert_rows(table, "v", [[1]])
+
+
+def test_row_ids_and_text_are_checked(server: ServerProcess, table: str, send: Send) -> None:
+    create(server, table, "v VARCHAR, sf_row_id UUID", "DEDUP UPSERT KEYS(ts, sf_row_id)")
+    own = "00000000-0000-0000-0000-000000000007"
+    assert send({"v": "a", "sf_row_id": None}, {"v": 1, "sf_row_id": own}) == 2
+    assert send({"v": "b", "sf_row_id": None}, allow="NULL_DEDUP_KEY") == 0
+    server.assert_rows(table, "v", [["b"]])
+
+
+def test_a_column_that_someone_else_adds_stops_only_the_next_sender(
+    server: ServerProcess, table: str
+) -> None:
+    """The first row waits for the server, so the send loop checks it, but no later ones."""
+    create(server, table, "sent BOOLEAN", KEYED)
+    with Relay(server) as relay, Sender(addr=relay.addr, initial_connect_retry="async") as sender:
+        for n in range(3):
+            sender.row(table, columns={"id": n, "sent": True}, at=Micros(START))
+            if n == 0:
+                relay.open()
+            assert sender.drain(DRAIN_SECONDS)
+            if n == 1:
+                server.sql(f"ALTER TABLE {table} ADD COLUMN paid BOOLEAN")
+                server.await_applied(table)
+                with pytest.raises(DataError):  # which makes it look the table up
+                    sender.row(table, columns={"id": "x", "sent": True}, at=Micros(START))
+    server.assert_count(table, 3)
+    with open_sender(server) as sender, pytest.raises(TableError, match="nulls_boolean=zero"):
+        sender.row(table, columns={"id": 3, "sent": True}, at=Micros(START))
+
+
+def test_zero_for_null_covers_a_column_of_only_nulls(server: ServerProcess, table: str) -> None:
+    create(server, table, "n SHORT")
+    rows = pa.table({"ts": times(1), "id": [1], "n": [None]})
+    with open_sender(server) as sender:
+        with pytest.raises(TableError, match=r"'n' .* is SHORT"):
+            sender.write(rows, table=table, timestamp="ts")
+        sender.write(rows, table=table, timestamp="ts", zero_for_null=["n"])
+    server.assert_rows(table, "n", [[0]])
+
+
+@pytest.fixture
+def new_york(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", "America/New_York")
+        time.tzset()
+        yield
+    time.tzset()
+
+
+@pytest.mark.usefixtures("new_york")
+def test_outside_utc_a_datetime_needs_a_zone(server: ServerProcess, table: str) -> None:
+    naive = datetime(2026, 1, 5, 9, 30)
+    aware = naive.replace(tzinfo=timezone.utc)
+    with Sender(addr=server.addr) as sender:
+        for rows in (1, _packer.ROWS_PER_TEMPLATE):  # cell by cell, and then by a template
+            for _ in range(rows):
+                sender.row(table, columns={"t": aware, "u": None}, at=aware)
+            for at, t, u in ((naive, aware, None), (aware, naive, None), (aware, aware, naive)):
+                with pytest.raises(ConfigError, match="astimezone"):
+                    sender.row(table, columns={"t": t, "u": u}, at=at)
+        sender.row(table, columns={"t": aware}, at=pd.Timestamp(naive))
+    with Sender(addr=server.addr, ntz_zone="UTC") as sender:
+        sender.row(table, columns={"t": naive}, at=naive)
+    server.assert_count(table, _packer.ROWS_PER_TEMPLATE + 3)
+    assert server.sql(f"SELECT count() FROM {table} WHERE t != timestamp") == [[0]]
+    with pytest.raises(ConfigError, match="only UTC"):
+        Sender(addr=server.addr, ntz_zone="Europe/Berlin")
+
+
+def test_a_small_timestamp_needs_its_unit(server: ServerProcess, table: str) -> None:
+    rows = pa.table({"ts": [START, 86_400], "v": [1, 2]})
+    with open_sender(server) as sender:
+        with pytest.raises(QuestDBSfError, match=r"row 1.*86400 would be 1970.*timestamp_unit"):
+            sender.write(rows, table=table, timestamp="ts")
+        sender.write(rows, table=table, timestamp="ts", timestamp_unit="us")
+    server.assert_count(table, 2)
+
+
+@pytest.mark.parametrize("way", ["row", "write", "create_table", "added"])
+def test_new_columns_of_dates_are_recorded(server: ServerProcess, table: str, way: str) -> None:
+    day, noon = date(2026, 1, 5), datetime(2026, 1, 5, 12)
+    if way == "added":
+        create(server, table, "old TIMESTAMP")
+    rows = [{"day": day, "mixed": day}, {"day": day, "mixed": noon}]
+    with open_sender(server, auto_flush="off") as sender:
+        if way in ("row", "added"):
+            for row in rows:
+                sender.row(table, columns=row | {"old": day} if way == "added" else row, at=noon)
+        else:
+            frame = pd.DataFrame(rows, dtype=object).assign(ts=noon)
+            sender.write(frame, table=table, timestamp="ts", create_table=way == "create_table")
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_count(table, 2)
+    server.await_applied("questdb_sf_types")
+    recorded = f"SELECT column_name, spark_type FROM questdb_sf_types WHERE table_name = '{table}'"
+    assert server.sql(recorded) == [["day", "DATE"]]
