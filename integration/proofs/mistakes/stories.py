@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from pyspark.sql.functions import lit
 
-from integration.proofs.mistakes import partitioning
+from integration.proofs.mistakes import partitioning, plain_sender
 from questdb_sf.spark import execute
 from tests.harness.database import QuestDb
 
@@ -289,6 +289,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "retention by DELETE": _retention_by_delete,
     "a backfill without row IDs": _backfill_without_ids,
     "derived rows in a selective overwrite": _derived_overwrite,
+    **plain_sender.ALL,
 }
 
 

@@ -389,11 +389,7 @@ public enum WarningCode {
   FORK_UNSAFE(
       Kind.PROCESS,
       "A forked child of this process may hang when it exits.",
-      "End the child with `os._exit()`."),
-  NULL_STORED_AS_ZERO(
-      Kind.PROCESS,
-      "`Sender` stores `None` as false or 0, because the column's type has no null.",
-      "Give a value, or use a type that has a null.");
+      "End the child with `os._exit()`.");
 
   private enum Kind {
     /** Something that the owner of a read or write may accept. */

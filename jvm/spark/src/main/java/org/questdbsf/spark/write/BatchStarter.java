@@ -57,10 +57,7 @@ record BatchStarter(
     Checked checked = checks.ofBatch(check, registry.nextRunNumber());
     stream.filter(any -> check.isMissing()).ifPresent(rules::created);
     WriteRun run = request.table().newRun(checked.settings(), null);
-    List<Warning> warnings = new ArrayList<>(checked.warnings());
-    if (appends) {
-    }
-    run.warnAtStart(warnings);
+    run.warnAtStart(checked.warnings());
     checked.omitted().ifPresent(run::omits);
     run.checkedAsOf(check.lookupBegan());
     run.among(claims, new RowIdClaims.Write(options, request.schema(), request.plan()));
