@@ -25,7 +25,9 @@ class OptionFields:
     """
 
     tls: bool | None = None
-    """Whether to use TLS. The wss scheme also enables TLS. Default: off."""
+    """Whether to use TLS. A scheme, such as wss or ws, also sets it. Required with a password or
+    token, unless all servers have loopback addresses. Default: off.
+    """
 
     tls_verify: Literal["on", "unsafe_off"] | None = None
     """Whether to verify the server's certificate and host name. Default: on."""
@@ -89,14 +91,15 @@ class OptionFields:
     """Column to use as the designated timestamp. It can be a Timestamp, TimestampNTZ, Date, ISO
     8601 string, Int, Long, Double or Decimal (see timestamp_unit), or a field of a struct, such
     as window.start. Required for streams unless server_timestamp is on. Default for a batch
-    write: the column with the same name as the table's designated timestamp.
+    write: the column with the same name as the table's designated timestamp, or for a new table
+    the only timestamp column.
     """
 
     server_timestamp: bool | None = None
     """Let the server assign the designated timestamp. Resent rows then cannot be deduplicated,
     so you cannot combine this option with dedup_keys, update_keys, version_column or
-    exactly_once. Unless you set it to off, a batch write without a timestamp column uses the
-    server's clock and logs a warning. Default: off.
+    exactly_once. Unless you set it to off, a batch write whose rows have no timestamp column at
+    all uses the server's clock and logs a warning. Default: off.
     """
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
@@ -164,17 +167,17 @@ class OptionFields:
 
     nulls_boolean: Literal["error", "zero"] | None = None
     """How to handle nulls, which BOOLEAN cannot store. error: reject the row. zero: write false.
-    Default: error.
+    Also needed to omit such a column, or to add one to a table with rows. Default: error.
     """
 
     nulls_byte: Literal["error", "zero"] | None = None
-    """How to handle nulls, which BYTE cannot store. error: reject the row. zero: write 0.
-    Default: error.
+    """How to handle nulls, which BYTE cannot store. error: reject the row. zero: write 0. Also
+    needed to omit such a column, or to add one to a table with rows. Default: error.
     """
 
     nulls_short: Literal["error", "zero"] | None = None
-    """How to handle nulls, which SHORT cannot store. error: reject the row. zero: write 0.
-    Default: error.
+    """How to handle nulls, which SHORT cannot store. error: reject the row. zero: write 0. Also
+    needed to omit such a column, or to add one to a table with rows. Default: error.
     """
 
     nulls_char: Literal["error", "zero"] | None = None
@@ -349,7 +352,8 @@ class OptionFields:
 
     sf_dir_is_persistent: bool | None = None
     """Confirm that sf_dir is on persistent storage that outlives executors. Required with
-    Kubernetes, YARN or dynamic allocation. Only with commit_on=store. Default: off.
+    Kubernetes, YARN, a managed platform or dynamic allocation. Only with commit_on=store.
+    Default: off.
     """
 
     sender_id: str | None = None
@@ -482,7 +486,7 @@ class OptionFields:
 
     dead_letter_dir_is_persistent: bool | None = None
     """Confirm that a local dead_letter_dir is on persistent storage that outlives executors.
-    Required for a local directory with Kubernetes, YARN or dynamic allocation. Default: off.
+    Required for a local directory on any cluster or managed platform. Default: off.
     """
 
     max_dead_letter_rows: int | None = None
@@ -523,7 +527,8 @@ class OptionFields:
     sql_path: str | None = None
     """Path of the server's HTTP endpoint for SQL, after any prefix in addr. If /exec returns
     404, the connector uses /api/v1/sql/execute. off: run no SQL, which disables all table
-    checks. The server can then silently round values and discard rows. Default: /exec.
+    checks. The server can then silently round values and discard rows. Required for a write if
+    SQL is blocked. Default: /exec.
     """
 
     ack_timeout_millis: int | None = None

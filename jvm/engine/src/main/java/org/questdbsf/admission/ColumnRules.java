@@ -5,18 +5,12 @@ import static org.questdbsf.convert.ColumnConverter.invalid;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
-import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.WarningLog;
-import org.slf4j.Logger;
 
 /**
  * What one column takes. Every way of writing gets its converters here, so that all apply the same

@@ -28,11 +28,14 @@ final class DeclaredKeys {
     return Optional.of(
         "it has %s, but dedup_keys declares %s. %s. To %s, remove dedup_keys"
             .formatted(
-                hasNone ? "no dedup keys" : "the dedup keys " + String.join(", ", table.dedupKeys()),
+                hasNone
+                    ? "no dedup keys"
+                    : "the dedup keys " + String.join(", ", table.dedupKeys()),
                 String.join(", ", wanted),
                 folded(wanted.stream()).containsAll(folded(table.dedupKeys().stream()))
                     ? "In QuestDB, run " + String.join(", and then ", changes(spec, table, wanted))
-                    : "Write to a new table, because the declared keys could merge rows of this one",
+                    : "Write to a new table, because the declared keys could merge rows of this"
+                        + " one",
                 hasNone ? "append without keys" : "upsert by the table's keys"));
   }
 

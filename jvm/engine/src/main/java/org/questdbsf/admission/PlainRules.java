@@ -153,28 +153,9 @@ public final class PlainRules {
 
   /** The error if the table has other keys than a request to create it; otherwise empty. */
   public static Optional<SfException> otherKeys(TableSpec spec, TableDescription table) {
-    if (table == null || spec.dedupKeys().isEmpty()) {
-      return Optional.empty();
-    }
-    Set<String> wanted = DedupKeyRepair.requestedKeys(spec, table);
-    if (!wanted.isEmpty() && TableCompatibility.sameNames(wanted, table.dedupKeys())) {
-      return Optional.empty();
-    }
-    // Without one of its keys, the table would merge stored rows.
-    boolean onlyAdds =
-        !wanted.isEmpty()
-            && table.dedupKeys().stream()
-                .allMatch(key -> wanted.stream().anyMatch(key::equalsIgnoreCase));
-    return Optional.of(
-        mismatch(
-            "Table '%s' has the deduplication keys %s, but dedup_keys requests %s. To accept the"
-                + " table's keys, omit dedup_keys. Otherwise %s.",
-            table.name(),
-            table.dedupKeys(),
-            spec.dedupKeys(),
-            onlyAdds
-                ? "run " + TableCompatibility.enableKeys(table.name(), wanted)
-                : "write to a new table"));
+    return Optional.ofNullable(table)
+        .flatMap(found -> DeclaredKeys.problem(spec, found))
+        .map(problem -> mismatch("Table '%s' is incompatible: %s.", table.name(), problem));
   }
 
   private static String zero(QwpType type) {

@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -454,7 +453,7 @@ public final class TableCheck implements AdmissionCheck {
     own.unrecorded |= repairs || byServer;
     record(endpoint, own, spec, table);
     own.unprovenOn.remove(endpoint);
-    warnAboutKeys(endpoint, spec, table);
+    warnOfOmissions(endpoint, spec, table);
     return state;
   }
 
@@ -548,31 +547,13 @@ public final class TableCheck implements AdmissionCheck {
     }
   }
 
-  private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableDescription found) {
+  private void warnOfOmissions(Endpoint endpoint, TableSpec spec, TableDescription found) {
     if (StandIns.isStaging(found.name())) {
       return; // it has no stored rows, and a key of its own
     }
     if (warnsOfOmissions && !spec.isPlain() && !spec.isReplay()) {
       List<String> written = spec.columns().stream().map(TableSpec.Column::name).toList();
       OmittedColumns.of(found, written).warn(sql, endpoint, spec.rules());
-    }
-    if (!spec.dedupKeys().isEmpty()
-        && !TableCompatibility.sameNames(
-            DedupKeyRepair.requestedKeys(spec, found), found.dedupKeys())) {
-      warnOnce(
-          "keys " + endpoint + " " + found.name() + " " + found.dedupKeys(),
-          WarningCode.DEDUP_KEYS_DIFFER,
-          "Table '{}' on {} already exists with dedup keys {} instead of the requested {}.",
-          found.name(),
-          endpoint,
-          found.dedupKeys(),
-          new TreeSet<>(spec.dedupKeys()));
-    }
-  }
-
-  private void warnOnce(String what, WarningCode code, String format, Object... arguments) {
-    if (sql.context().warnOnce().isFirst(TableCheck.class, what)) { // once across all lanes
-      WarningLog.warn(LOG, code, format, arguments);
     }
   }
 }

@@ -3,18 +3,18 @@ package org.questdbsf.admission;
 import java.io.Serializable;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
-import java.util.function.Consumer;
-import java.util.Optional;
-import org.questdbsf.metadata.TableDescription;
 
 /**
  * What one process has just found of some tables, so that others need not ask. It does not describe

@@ -7,9 +7,9 @@
  * org.questdbsf.config.Policy} says how to handle a refused frame, {@link
  * org.questdbsf.config.SecretRef} is a secret or a reference to one, {@code RotatingSecret} and
  * {@code ConnectFileSecret} (with {@code LatestSecret}) are secrets whose rotation is awaited,
- * {@code ProxyRoute} chooses a forward proxy, and {@link org.questdbsf.config.SafeMaximum}
- * clamps two keys. {@code
- * PythonLiteral} and {@code UnknownColumn} serve the options of both the sink and a replay.
+ * {@code ProxyRoute} chooses a forward proxy, and {@link org.questdbsf.config.SafeMaximum} clamps
+ * two keys. {@code PythonLiteral} and {@code UnknownColumn} serve the options of both the sink and
+ * a replay.
  *
  * <p>May depend on: {@code error}, {@code runtime} (for warnings), the limits of {@code qwp}, and
  * the settings of {@code net} and {@code slot.log}. Must not depend on: anything that acts on

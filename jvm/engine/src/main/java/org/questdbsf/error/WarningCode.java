@@ -69,10 +69,6 @@ public enum WarningCode {
       "New rows replaced each other, because they have the same timestamp and deduplication keys.",
       "Add a key that tells them apart, and write them again. If they are corrections, set"
           + " `version_column`."),
-  DEDUP_KEYS_DIFFER(
-      Kind.RISK,
-      "The table has other deduplication keys than `dedup_keys` requests, and keeps its own.",
-      "Set `dedup_keys` to the table's keys, or alter the table."),
   DEDUP_KEYS_ENABLED(
       Kind.RISK,
       "The server created the table without deduplication keys, and the connector has enabled"

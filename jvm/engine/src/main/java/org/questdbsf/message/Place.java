@@ -14,10 +14,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.Observations.Tally;
 import org.questdbsf.net.JsonString;
-import org.questdbsf.error.ErrorCode;
 
 /**
  * A place in a message, with the places below it: the paths of all columns form a tree of these. It

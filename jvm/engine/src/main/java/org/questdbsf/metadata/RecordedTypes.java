@@ -345,9 +345,7 @@ public final class RecordedTypes {
       return;
     }
     change(
-        server,
-        notRecorded(table.name(), List.of(to)),
-        entries -> move(entries, table, from, to));
+        server, notRecorded(table.name(), List.of(to)), entries -> move(entries, table, from, to));
   }
 
   /** As {@link #renameColumn(ServerTables, TableDescription, String, String)}, with a lookup. */

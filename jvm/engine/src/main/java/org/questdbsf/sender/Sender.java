@@ -33,8 +33,8 @@ import org.questdbsf.status.SenderState;
  * refused: at once if the table is known, else by the send loop, which drops it as a dead letter or
  * fails with TABLE_MISMATCH. A sender that has both a place for dead letters and an error handler
  * leaves all values that do not fit to the send loop. A row is also rejected if it would invent or
- * erase a value, or store a number as text. A row that the table's TTL discards is not
- * refused, but counted in {@link SenderCounters#rowsDropped} when it is sent.
+ * erase a value, or store a number as text. A row that the table's TTL discards is not refused, but
+ * counted in {@link SenderCounters#rowsDropped} when it is sent.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
  * #discard} and {@link #close} may be called from any thread; the producer must have stopped before

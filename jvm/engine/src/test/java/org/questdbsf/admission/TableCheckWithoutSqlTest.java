@@ -165,8 +165,7 @@ class TableCheckWithoutSqlTest {
         assertTrue(e.getMessage().contains(part), e.getMessage());
       }
     }
-    check(TableSpec.builder("t").column("time_stamp", QwpType.LONG).build(), "off")
-        .admit(endpoint);
+    check(TableSpec.builder("t").column("time_stamp", QwpType.LONG).build(), "off").admit(endpoint);
     check(TableSpec.builder("t").designated("timestamp", QwpType.TIMESTAMP).build(), "off")
         .admit(endpoint);
   }

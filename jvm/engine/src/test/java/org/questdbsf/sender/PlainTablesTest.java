@@ -308,7 +308,7 @@ class PlainTablesTest extends WithTestServer {
   @Test
   void aTableThatCannotBeCreatedIsNotLeftToTheServer() throws Exception {
     try (ScriptServer noSql = new ScriptServer(new Database().acceptAll());
-        Sender sender = 
+        Sender sender =
             Senders.builder(noSql.address(), "initial_connect_retry=on;sql_path=/exec;").build()) {
       refused(ErrorCode.TABLE_MISMATCH, () -> sender.createTable(keyed()), "/exec");
     }

@@ -56,10 +56,7 @@ class LostColumnTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "false, RENAME COLUMN dbl TO amount",
-    "true,  DROP COLUMN dbl;ADD COLUMN dbl DOUBLE"
-  })
+  @CsvSource({"false, RENAME COLUMN dbl TO amount", "true,  DROP COLUMN dbl;ADD COLUMN dbl DOUBLE"})
   void theNextMicroBatchFails(boolean inForeachBatch, String loss) throws Exception {
     TestSpark.create(table, "");
     StreamingQuery query = start(inForeachBatch);

@@ -166,14 +166,17 @@ class ValueRulesTest {
     sql("INSERT INTO @ (ts, id, v) VALUES (0, 1, 7)");
     feed(2);
     Dataset<Row> rows = SESSION.readStream().schema("id LONG").parquet(source).selectExpr(TS, "id");
-    TestSpark.sink(rows, SERVER.port(), table).option("exactly_once", "on").start().awaitTermination();
+    TestSpark.sink(rows, SERVER.port(), table)
+        .option("exactly_once", "on")
+        .start()
+        .awaitTermination();
     assertEquals("[[1, 7], [2, null]]", stored("id, v"));
   }
 
   @ParameterizedTest
   @CsvSource({"BOOLEAN, true, nulls_boolean", "BYTE, 1, nulls_byte", "SHORT, 1, nulls_short"})
-  void aColumnWithoutNullIsOmittedOrAddedOnlyWithItsOption(
-      String type, String value, String option) throws Exception {
+  void aColumnWithoutNullIsOmittedOrAddedOnlyWithItsOption(String type, String value, String option)
+      throws Exception {
     create(type, value, "");
     String added = "%s, 3L id, %2$s v, %2$s w".formatted(TS, value);
     fails(() -> append(TS + ", 2L id", Map.of()), "TABLE_MISMATCH", option + "=zero");

@@ -4,12 +4,12 @@ import java.util.UUID;
 import org.questdbsf.staged.commit.MergeCommit;
 import org.questdbsf.staged.commit.Plan;
 import org.questdbsf.staged.commit.StagingCommit;
+import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.EqualKeys;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.TimeRanges;
-import org.questdbsf.staged.request.KeptValues;
-import org.questdbsf.staged.rows.EqualKeys;
 
 /** A {@link StagedWrite} whose staging table takes the rows of its tasks. */
 public final class OpenWrite {

@@ -123,10 +123,10 @@ record StatementHazards(
           new Warning(
               WarningCode.SPARK_TYPE_NOT_RECORDED,
               ("QuestDB's SQL does not carry over the recorded Spark types of the columns %s of"
-                   + " table '%s'. Spark reads a copied column as a plain timestamp, so"
-                   + " its dates and local times shift with the session's time zone, also in the"
-                   + " condition of a DELETE. To keep the types, run such a statement with"
-                   + " spark.sql and the catalog.")
+                      + " table '%s'. Spark reads a copied column as a plain timestamp, so"
+                      + " its dates and local times shift with the session's time zone, also in the"
+                      + " condition of a DELETE. To keep the types, run such a statement with"
+                      + " spark.sql and the catalog.")
                   .formatted(columns, table)));
     }
   }

@@ -14,16 +14,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.EqualKeys;
 import org.questdbsf.staged.rows.KeyCover;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.rows.RowChecks;
-import org.questdbsf.staged.rows.EqualKeys;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 
 /** A write accounts for each row that its tasks have sent, before it changes the table. */
 class CountingTest extends WithMeters {

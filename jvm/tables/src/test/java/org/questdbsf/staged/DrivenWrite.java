@@ -11,9 +11,9 @@ import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.rows.Committed;
+import org.questdbsf.staged.rows.EqualKeys;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.server.TimeRanges;
-import org.questdbsf.staged.rows.EqualKeys;
 
 /** Holds the phases of a write as Spark's driver does, so that a test can pause between them. */
 final class DrivenWrite {

@@ -31,6 +31,7 @@ import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.MergeTarget;
 import org.questdbsf.spark.internals.PartitionClause;
+import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.RowChange;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamedReads;
@@ -51,7 +52,6 @@ import org.questdbsf.spark.write.ShuffledWrite;
 import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.spark.internals.PlanLookup;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 public final class CatalogTable

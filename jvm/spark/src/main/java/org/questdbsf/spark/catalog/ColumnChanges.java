@@ -24,6 +24,7 @@ import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -36,7 +37,6 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.plan.TypesToRecord;
-import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.spark.plan.ZeroFills;
 
 /** Runs ALTER TABLE. All changes are checked before the first one runs. */

@@ -23,6 +23,7 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Answer;
+import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -30,7 +31,6 @@ import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.rowid.NullIds;
-import org.questdbsf.spark.options.ColumnLists;
 
 /**
  * Prepares a write to a table of the catalog. Spark's casts on INSERT cut 1.5 to 1 and round longs

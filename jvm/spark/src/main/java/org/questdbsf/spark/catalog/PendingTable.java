@@ -12,6 +12,7 @@ import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -36,6 +37,7 @@ import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.write.OverwriteMode;
@@ -47,8 +49,6 @@ import org.questdbsf.staged.ending.Rollback;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.slf4j.Logger;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.apache.spark.sql.types.StructField;
 
 /**
  * The target of CREATE TABLE AS SELECT or of REPLACE. A new table is defined when its write begins,

@@ -6,9 +6,9 @@
  * TimeChoice}, which a {@code TimeTrial} may test, and {@code Insertion} matches the columns of an
  * INSERT with those of the table. {@code TableNames} converts between Spark's names and QuestDB's,
  * {@code Namesakes} rejects an ambiguous name, and {@code Schemas} knows which schemas exist.
- * {@code SparkCache} keeps Spark's cache up to date.
- * {@code CatalogCorrection} adds the corrected statement to a refusal. A {@code MergeRun} runs a
- * MERGE or an UPDATE, whose rows go to a {@code MergeSink}.
+ * {@code SparkCache} keeps Spark's cache up to date. {@code CatalogCorrection} adds the corrected
+ * statement to a refusal. A {@code MergeRun} runs a MERGE or an UPDATE, whose rows go to a {@code
+ * MergeSink}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.catalog;

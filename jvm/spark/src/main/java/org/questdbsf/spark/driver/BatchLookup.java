@@ -4,10 +4,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.TableDigests;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
@@ -16,8 +18,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
-import java.util.function.Consumer;
-import org.questdbsf.metadata.TableDescription;
 
 /**
  * Looks up a stream's tables once before each micro-batch, so that its tasks need not. The tables

@@ -19,6 +19,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerLimits;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
@@ -30,6 +31,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.driver.check.MicroBatches;
 import org.questdbsf.spark.driver.check.RowIdClaims;
+import org.questdbsf.spark.driver.check.WrittenColumns;
 import org.questdbsf.spark.driver.watch.TargetWatch;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
@@ -51,8 +53,6 @@ import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.spark.state.WriteState;
 import org.slf4j.Logger;
-import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.spark.driver.check.WrittenColumns;
 
 /**
  * A batch write, or a run of the streaming sink: its settings, and its events for the driver's

@@ -37,8 +37,8 @@ public record BatchResults(boolean revised, Optional<Grouping> grouping) {
               + "|Repartition(ByExpression)?|RebalancePartitions");
 
   /**
-   * Returns empty if the stream only passes rows on, if the write has other rows or a summary of the
-   * micro-batch, or if Spark does not tell.
+   * Returns empty if the stream only passes rows on, if the write has other rows or a summary of
+   * the micro-batch, or if Spark does not tell.
    *
    * @param written the write's columns, which the catalog may have renamed by position
    */

@@ -1,8 +1,10 @@
 package org.questdbsf.spark.json;
 
 import java.time.ZoneId;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -31,8 +33,6 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.MessageColumn;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
-import java.util.HashSet;
-import java.util.TreeSet;
 
 /** Turns the rows of one task into rows of their {@link FlatSchema}. Not thread-safe. */
 public final class MessageRows {

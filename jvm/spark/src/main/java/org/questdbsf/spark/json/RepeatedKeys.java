@@ -5,12 +5,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.message.FieldFault;
 import org.questdbsf.metadata.KafkaKeys;
-import org.questdbsf.error.SfException;
-import java.util.stream.Stream;
 
 /**
  * Rejects a message whose rows have the same timestamp and keys. It runs for each row of a table

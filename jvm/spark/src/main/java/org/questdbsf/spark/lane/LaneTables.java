@@ -25,13 +25,13 @@ import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TextColumns;
-import org.questdbsf.spark.plan.OwnTimestamps;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.ZeroFills;
 
 /**

@@ -2,10 +2,10 @@ package org.questdbsf.spark.ledger;
 
 import java.io.IOException;
 import java.util.function.Consumer;
+import javax.annotation.Nullable;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.ledger.KeeperTasks.DebouncedTask;
-import javax.annotation.Nullable;
 
 /**
  * Loads and saves the files of a stream's {@linkplain org.questdbsf.spark ledger}, which hold the

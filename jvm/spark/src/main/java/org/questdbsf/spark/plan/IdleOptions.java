@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.MapType;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
@@ -20,7 +21,6 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.admission.OmittedColumns;
 
 /**
  * Finds the options for one type of column that a write sets although it has no such column. The

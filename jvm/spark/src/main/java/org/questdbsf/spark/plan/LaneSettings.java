@@ -5,7 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.TableSpec;
@@ -16,6 +18,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
@@ -24,13 +27,10 @@ import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.PlannedWrite;
+import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.rows.Numbering;
-import java.util.stream.Collectors;
-import org.questdbsf.staged.request.IfNameTaken;
-import org.questdbsf.qwp.Names;
-import java.util.Set;
 
 /**
  * The settings that a task needs to borrow a lane. Sent to the executors.

@@ -63,8 +63,7 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
       // The option would move the values to the designated timestamp, and leave their column null.
       fix = "Add a column '%s' with each row's timestamp".formatted(designated);
     } else {
-      fix =
-          own.size() == 1 ? "Set timestamp=" + own.get(0).name() : "Set timestamp to one of them";
+      fix = own.size() == 1 ? "Set timestamp=" + own.get(0).name() : "Set timestamp to one of them";
       fix += designated == null ? "" : ", or rename that column to '" + designated + "'";
     }
     return Optional.of(

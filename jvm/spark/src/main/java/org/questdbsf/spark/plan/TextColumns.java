@@ -6,20 +6,20 @@ import java.util.Optional;
 import org.apache.spark.sql.types.DecimalType;
 import org.questdbsf.admission.TableRules;
 import org.questdbsf.admission.TextColumn;
-import org.questdbsf.convert.ColumnType;
-import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.TableState;
-import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.admission.TypeChange;
 import org.questdbsf.convert.ColumnRole;
-import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
-import org.slf4j.Logger;
-import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
-import org.questdbsf.admission.TypeChange;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.slf4j.Logger;
 
 /** Finds the numbers, booleans and timestamps that a table stores as text without a request. */
 public final class TextColumns {

@@ -17,13 +17,13 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.internals.HiddenIds;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.DerivedOptions;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.ReadWarning;
-import org.questdbsf.spark.internals.HiddenIds;
 
 /** Reads and writes with options that are derived from a stream's, and collects warnings. */
 final class RepairIo {

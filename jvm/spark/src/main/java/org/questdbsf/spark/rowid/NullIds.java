@@ -12,14 +12,14 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.admission.TableSpec;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.error.Allowed;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 
 /**
  * Fills or rejects the nulls in one task's {@code sf_row_id}. QuestDB takes null keys as equal, so

@@ -4,13 +4,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.error.Allowed;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 
 /** Finds the rows of an append that have a null in one of the {@link KafkaKeys}. */
 public final class NullKafkaKeys {

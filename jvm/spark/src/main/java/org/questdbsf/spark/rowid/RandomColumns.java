@@ -7,13 +7,13 @@ import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.internals.Randomness;
 import org.questdbsf.spark.internals.Randomness.Kind;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.error.Allowed;
-import org.questdbsf.error.ErrorCode;
 
 /**
  * The columns that must not decide a row's id, because a retry gives them other values.
@@ -40,7 +40,8 @@ public record RandomColumns(Set<String> names, @Nullable String fault) implement
     boolean swapsHarm = swapsHarm(flat.options());
     IdColumns columns = new IdColumns(flat);
     Set<String> names = new HashSet<>();
-    String fault = plan.filtersByChance() ? "a filter selects the rows at random" + USE_INPUT : null;
+    String fault =
+        plan.filtersByChance() ? "a filter selects the rows at random" + USE_INPUT : null;
     for (var column :
         Stream.concat(columns.sorted().stream(), columns.unsorted().stream()).toList()) {
       String name = column.field().name();

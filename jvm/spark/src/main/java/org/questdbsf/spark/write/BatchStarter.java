@@ -1,14 +1,13 @@
 package org.questdbsf.spark.write;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Optional;
 import javax.annotation.Nullable;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
+import org.apache.spark.sql.streaming.StreamingQuery;
 import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.driver.check.MicroBatches;
 import org.questdbsf.spark.driver.check.RowIdClaims;
 import org.questdbsf.spark.driver.check.SparkRules;
 import org.questdbsf.spark.driver.check.StartCheck;
@@ -16,10 +15,6 @@ import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.spark.driver.check.MicroBatches;
-import java.util.Optional;
-import org.apache.spark.sql.streaming.StreamingQuery;
 
 /**
  * Checks a batch write against the rules of its save mode, and creates its run.

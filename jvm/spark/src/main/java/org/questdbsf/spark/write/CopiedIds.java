@@ -2,6 +2,9 @@ package org.questdbsf.spark.write;
 
 import java.util.function.Supplier;
 import org.questdbsf.admission.TableSpec;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.internals.ColumnOrigin;
@@ -11,9 +14,6 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
-import org.questdbsf.error.Allowed;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 
 /**
  * Rejects an append whose {@code sf_row_id} or {@link KafkaKeys} come from its own table without

@@ -28,9 +28,9 @@ import org.questdbsf.spark.plan.TextColumns;
 
 /**
  * Warns, once each, of mistakes with which a write still succeeds: keys that are not unique, new
- * keys in JSON messages, blank input, numbers stored as text, and options
- * that apply to no column. One watch on the driver serves all batches that a stream writes to a
- * table, also in {@code foreachBatch}, and another all batch writes to that table. Thread-safe.
+ * keys in JSON messages, blank input, numbers stored as text, and options that apply to no column.
+ * One watch on the driver serves all batches that a stream writes to a table, also in {@code
+ * foreachBatch}, and another all batch writes to that table. Thread-safe.
  */
 final class MistakeWatch {
   /** An evicted watch forgets earlier batches, and may repeat a warning. */

@@ -8,7 +8,6 @@ import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
@@ -22,8 +21,8 @@ import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.ui.QuestDbTab;
-import org.slf4j.Logger;
 import org.questdbsf.staged.rows.EqualKeys;
+import org.slf4j.Logger;
 
 /** One batch write on the driver. */
 final class SfBatchWrite implements BatchWrite {

@@ -4,6 +4,8 @@ import java.io.IOException;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.RunMemory;
 import org.questdbsf.spark.driver.check.SparkRules;
@@ -15,8 +17,6 @@ import org.questdbsf.spark.ledger.RowIdOwners;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.slf4j.Logger;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.metadata.TableDescription;
 
 /**
  * Rejects a write whose stream breaks what the write's options declare. The {@link StartCheck} runs

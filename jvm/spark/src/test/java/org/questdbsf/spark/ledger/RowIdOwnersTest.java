@@ -74,7 +74,8 @@ class RowIdOwnersTest {
   @Test
   void theLedgerOfAnEarlierReleaseTellsOfACopy() throws IOException {
     LedgerFiles files = owners(original).files();
-    var entry = new Ledger.Entry(0, 0, List.of(new Mark("h", "t", 1, "t", 1, 0, null, null)), false);
+    var entry =
+        new Ledger.Entry(0, 0, List.of(new Mark("h", "t", 1, "t", 1, 0, null, null)), false);
     var attempt = new RowIdCheck.Attempt(0, null, null, null, null, null);
     files.save(
         new LedgerStorage.Stored(

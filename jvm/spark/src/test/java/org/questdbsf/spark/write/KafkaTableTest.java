@@ -21,14 +21,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.KafkaKeys;
+import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
-import org.questdbsf.spark.Errors;
 
 /** Tests the errors and warnings of writes to a table that is filled from Kafka. */
 class KafkaTableTest extends WithTestServer {

@@ -20,10 +20,10 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.spark.Errors;
-import org.questdbsf.error.ErrorCode;
 
 /** The advice to change a column's type works, and says what happens to the stored values. */
 class TypeAdviceTest extends WithTestServer {

@@ -3,6 +3,8 @@ package org.questdbsf.spark.driver.check;
 import java.util.List;
 import java.util.Optional;
 import org.apache.spark.SparkConf;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.internals.BatchResults;
@@ -10,8 +12,6 @@ import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.error.Allowed;
-import org.questdbsf.error.ErrorCode;
 
 /**
  * The streaming sink's {@link SparkRules} for an append in {@code foreachBatch}.
@@ -58,7 +58,8 @@ record ForeachBatchRules(
     if (!results.revised()) {
       return List.of();
     }
-    String subject = "foreachBatch upserts the results of a stateful query into " + options.target();
+    String subject =
+        "foreachBatch upserts the results of a stateful query into " + options.target();
     if (keys.isPresent()
         && options.commitOn().onDisk()
         && !options.allowed().lifts(ErrorCode.UPDATES_OUT_OF_ORDER)) {

@@ -55,7 +55,9 @@ record GroupingRules(SfOptions options, Grouping grouping, boolean isNewTable) {
                 changing.isEmpty()
                     ? ""
                     : " An update that changes " + changing + " would add a row.",
-                options.isSet(SfOption.UPDATE_KEYS) ? "update_keys and any dedup_keys" : "dedup_keys",
+                options.isSet(SfOption.UPDATE_KEYS)
+                    ? "update_keys and any dedup_keys"
+                    : "dedup_keys",
                 inNewTable(),
                 Cures.TIMESTAMP_OF_GROUP),
         "If the keys already identify each group, or to keep a history of the results");

@@ -33,6 +33,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectSettings;
@@ -46,6 +47,7 @@ import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.BatchResults;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
@@ -61,20 +63,18 @@ import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.RecordedColumns;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.plan.TextColumns;
 import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
-import org.slf4j.Logger;
-import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.metadata.StoredValues;
-import org.questdbsf.spark.plan.TextColumns;
-import org.questdbsf.spark.internals.Answer;
+import org.slf4j.Logger;
 
 /**
  * Runs on the driver before the first row of a query run: checks the options and the schema, and
@@ -413,7 +413,9 @@ public final class StartCheck {
     var stored = new StoredValues(new SqlOverHttp(probe.bounded()), server, table);
     var rules = new ValueRules(stored, options, plan, schema);
     boolean mayReplaceAll = // a preview is not told the save mode
-        reach == Reach.READ ? options.on(SfOption.ALLOW_TRUNCATE) : replaced instanceof Replaced.All;
+        reach == Reach.READ
+            ? options.on(SfOption.ALLOW_TRUNCATE)
+            : replaced instanceof Replaced.All;
     if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
       rules.checkNewColumns();
     }

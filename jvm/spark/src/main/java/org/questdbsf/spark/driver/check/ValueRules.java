@@ -27,8 +27,8 @@ import org.questdbsf.spark.plan.ZeroFills;
 import org.slf4j.Logger;
 
 /**
- * Rejects a write that would invent or erase values, because its columns differ from the table's.
- * A write that has exactly the table's columns costs no request.
+ * Rejects a write that would invent or erase values, because its columns differ from the table's. A
+ * write that has exactly the table's columns costs no request.
  *
  * <p>Whether an upsert erases a value depends on its keys, which only its tasks see. So if an
  * omitted column has values, an append is staged, and its commit compares the keys. A stream cannot

@@ -3,6 +3,7 @@ package org.questdbsf.spark.driver.commit;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.runtime.Threads;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.report.StagedStep;
@@ -11,10 +12,9 @@ import org.questdbsf.staged.OpenWrite;
 import org.questdbsf.staged.PlannedWrite;
 import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.request.KeptValues;
-import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.staged.rows.EqualKeys;
 
 /**

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver.check;
 
-
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.UUID;
@@ -11,10 +10,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.questdbsf.spark.TestSpark;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.Errors;
+import org.questdbsf.spark.TestSpark;
+import org.questdbsf.spark.options.SfOptions;
 
 @ExtendWith(TestSpark.class)
 class CheckpointRuleTest {

@@ -12,12 +12,12 @@ import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
+import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.internals.BatchResults;
 import org.questdbsf.spark.internals.StreamPlan.Grouping;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.spark.Errors;
 
 class ForeachBatchRulesTest {
   private static final Grouping BARS =
@@ -27,7 +27,8 @@ class ForeachBatchRulesTest {
           true);
 
   /** No keys stand for a table that is unknown, and "-" for one that has none. */
-  private static List<Warning> check(String mode, String keys, String settings, boolean speculates) {
+  private static List<Warning> check(
+      String mode, String keys, String settings, boolean speculates) {
     Map<String, String> options = new HashMap<>(Map.of("addr", "h", "table", "t"));
     Stream.ofNullable(settings)
         .flatMap(all -> Stream.of(all.split(" ")))
