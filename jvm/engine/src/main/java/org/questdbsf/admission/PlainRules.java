@@ -108,17 +108,17 @@ public final class PlainRules {
 
   public SfException missing(String column, QwpType type) {
     return mismatch(
-        "Column '%s' of table '%s' is %s, which has no null, and a row has no value for it. Give"
-            + " it a value. To store %s instead, set %s.",
-        column, name, type, zero(type), option(type));
+        ("Column '%s' of table '%s' is %s, which has no null, and a row has no value for it. Give"
+                + " it a value. To store %s instead, set %s.")
+            .formatted(column, name, type, zero(type), option(type)));
   }
 
   public SfException added(String column, QwpType type) {
     return mismatch(
-        "The rows would add column '%s' to table '%s' as %s, which has no null, so its other rows"
-            + " would read %s. To keep them null, write the values as integers of type INT or"
-            + " LONG. To accept %4$s, set %s.",
-        column, name, type, zero(type), option(type));
+        ("The rows would add column '%s' to table '%s' as %s, which has no null, so its other rows"
+                + " would read %s. To keep them null, write the values as integers of type INT or"
+                + " LONG. To accept %4$s, set %s.")
+            .formatted(column, name, type, zero(type), option(type)));
   }
 
   public SfException erased(String column) {
@@ -145,17 +145,20 @@ public final class PlainRules {
         .map(
             text ->
                 mismatch(
-                    "Column '%s' of table '%s' is %s, so its %s values would be stored and"
-                        + " compared as text. If that is intended, write them as strings."
-                        + " Otherwise %s.",
-                    column, name, text.fix().from().ddl(), type, text.fix().advice()));
+                    ("Column '%s' of table '%s' is %s, so its %s values would be stored and"
+                            + " compared as text. If that is intended, write them as strings."
+                            + " Otherwise %s.")
+                        .formatted(
+                            column, name, text.fix().from().ddl(), type, text.fix().advice())));
   }
 
   /** The error if the table has other keys than a request to create it; otherwise empty. */
   public static Optional<SfException> otherKeys(TableSpec spec, TableDescription table) {
     return Optional.ofNullable(table)
         .flatMap(found -> DeclaredKeys.problem(spec, found))
-        .map(problem -> mismatch("Table '%s' is incompatible: %s.", table.name(), problem));
+        .map(
+            problem ->
+                mismatch("Table '%s' is incompatible: %s.".formatted(table.name(), problem)));
   }
 
   private static String zero(QwpType type) {
@@ -166,7 +169,7 @@ public final class PlainRules {
     return "nulls_" + type.name().toLowerCase(Locale.ROOT) + "=zero";
   }
 
-  private static SfException mismatch(String format, Object... arguments) {
-    return new SfException(ErrorCode.TABLE_MISMATCH, format.formatted(arguments));
+  private static SfException mismatch(String message) {
+    return new SfException(ErrorCode.TABLE_MISMATCH, message);
   }
 }
