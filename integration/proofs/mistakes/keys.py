@@ -118,13 +118,14 @@ def _equal_keys_in_sql(scene: Scene) -> str:
     create = f"CREATE OR REPLACE TABLE {scene.name} TBLPROPERTIES (dedup_keys 'id') AS {rows}"
     message = error_of(lambda: scene.spark.sql(create))
     assert not scene.spark.catalog.tableExists(scene.name)
-    spark, catalog = scene.spark.newSession(), "spark.sql.catalog." + scene.name.partition(".")[0]
-    spark.conf.set(catalog, "org.questdbsf.spark.QuestDbCatalog")
-    for option, value in (_allowed(message) | {"addr": scene.server.addr}).items():
-        spark.conf.set(f"{catalog}.{option}", value)
-    for _ in range(2):
-        spark.sql(create)
-        scene.assert_days(2)
+    setting = f"spark.sql.catalog.{scene.name.partition('.')[0]}.allow"
+    scene.spark.sql(f"SET {setting}={_allowed(message)['allow']}")
+    try:
+        for _ in range(2):
+            scene.spark.sql(create)
+            scene.assert_days(2)
+    finally:
+        scene.spark.sql(f"RESET {setting}")
     return message
 
 

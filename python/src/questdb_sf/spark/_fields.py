@@ -573,7 +573,8 @@ class OptionFields:
 
     allow: str | Sequence[str] | None = None
     """Error codes of the [rules](errors.md#rules-that-allow-lifts) to lift, if the rejected
-    result is what you intend. Adds to the catalog's list.
+    result is what you intend. Adds to the catalog's list, which SQL can
+    [change](catalog.md#lift-a-rejection-in-sql).
     """
 
     ignore_warnings: str | Sequence[str] | None = None

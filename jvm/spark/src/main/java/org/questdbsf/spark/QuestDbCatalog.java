@@ -80,7 +80,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     this.name = name;
     this.cached = new SparkCache(name);
     try {
-      this.options = new CatalogOptions(given);
+      this.options = CatalogOptions.of(name, given);
       options.server(); // refuses wrong options at once
     } catch (SfException e) {
       throw SinkException.of(CatalogCorrection.ofSettings(e, name, given.asCaseSensitiveMap()));

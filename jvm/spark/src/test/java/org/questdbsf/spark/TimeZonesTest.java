@@ -123,8 +123,10 @@ class TimeZonesTest {
     String merge = "MERGE INTO @ t USING (SELECT TIMESTAMP_NTZ '%s 02:30:00' ts, 1 n)" + UPSERT;
     assertRejected(merge.formatted("2026-10-25"), "allow=AMBIGUOUS_LOCAL_TIME");
     assertRejected(merge.formatted("2026-03-29"), "does not fit");
-    useCatalog(Map.of("ntz_zone", "Europe/Oslo", "allow", "AMBIGUOUS_LOCAL_TIME"));
+    sql("SET spark.sql.catalog.q.allow=AMBIGUOUS_LOCAL_TIME");
     sql(merge.formatted("2026-10-25"));
+    sql("RESET spark.sql.catalog.q.allow");
+    assertRejected(merge.formatted("2026-10-25"), "allow=AMBIGUOUS_LOCAL_TIME");
     assertEquals(List.of("0 1"), storedHours());
   }
 

@@ -28,7 +28,7 @@ import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.views.ViewStops;
 
 /**
- * Holds a catalog's options, and merges them with the overrides of one read or write. Immutable.
+ * Holds a catalog's options, and merges them with the overrides of one read or write. Thread-safe.
  * The options contain secrets, which no message shows.
  */
 public final class CatalogOptions {
@@ -50,10 +50,16 @@ public final class CatalogOptions {
   private static final String NAMES_SERVER = "the catalog's settings name the server";
 
   private final Map<String, String> own;
+  private final SessionChoices choices;
 
   /** Takes what follows {@code spark.sql.catalog.NAME.} in Spark's settings. */
   public CatalogOptions(Map<String, String> given) {
+    this(given, SessionChoices.NONE);
+  }
+
+  private CatalogOptions(Map<String, String> given, SessionChoices choices) {
     this.own = ownAmong(given);
+    this.choices = choices;
     refuse(own, TARGET, "each statement names its table");
     for (String key : List.of("replace_where", "replacewhere")) {
       if (own.containsKey(key)) {
@@ -73,6 +79,11 @@ public final class CatalogOptions {
                 .formatted(key));
       }
     }
+  }
+
+  /** The options of a catalog that Spark initializes; see {@link SessionChoices}. */
+  public static CatalogOptions of(String catalog, Map<String, String> given) {
+    return new CatalogOptions(given, SessionChoices.of(catalog));
   }
 
   static Map<String, String> ownAmong(Map<String, String> settings) {
@@ -189,17 +200,19 @@ public final class CatalogOptions {
 
   /** Whether the catalog or a write sets an option. */
   boolean has(SfOption option, Map<String, String> ofWrite) {
-    return own.containsKey(option.key()) || lowerCase(ofWrite).containsKey(option.key());
+    return forStatement().containsKey(option.key()) || lowerCase(ofWrite).containsKey(option.key());
   }
 
   /** The options of a read. */
   public Map<String, String> forRead(String table, Map<String, String> ofRead) {
-    return merged(own, table, ofRead);
+    return merged(forStatement(), table, ofRead);
   }
 
   /** A mutable copy of the catalog's own options, by lower-case name. */
   public Map<String, String> forStatement() {
-    return new TreeMap<>(own);
+    Map<String, String> now = new TreeMap<>(own);
+    choices.applyTo(now);
+    return now;
   }
 
   /** The options that define a new table. */
@@ -209,7 +222,7 @@ public final class CatalogOptions {
 
   /** The options with which {@code format(...)} creates the table that the catalog would. */
   Map<String, String> forFormat(String table, Map<String, String> ofStatement) {
-    Map<String, String> all = merged(own, table, ofStatement);
+    Map<String, String> all = merged(forStatement(), table, ofStatement);
     all.remove(SfOption.ON_MISSING_TABLE.key());
     all.put(SfOption.CREATE_TABLE.key(), "on");
     return withoutReads(all);
@@ -217,7 +230,7 @@ public final class CatalogOptions {
 
   /** The options of a write to a table that exists. */
   SfOptions forWrite(String table, Map<String, String> ofWrite, boolean streaming) {
-    Map<String, String> defaults = new TreeMap<>(own);
+    Map<String, String> defaults = forStatement();
     defaults.remove(SfOption.TIMESTAMP.key()); // the table has its own
     SfOption.Where other = streaming ? SfOption.Where.BATCH : SfOption.Where.STREAM;
     Stream.of(SfOption.values())

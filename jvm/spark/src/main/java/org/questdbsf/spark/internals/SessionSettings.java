@@ -32,7 +32,8 @@ public final class SessionSettings {
     return new TreeMap<>(Scala.texts(session.conf().getAll()));
   }
 
-  static Optional<RuntimeConfig> ofActiveSession() {
+  /** The settings of the active session, which show its later changes too. */
+  public static Optional<RuntimeConfig> ofActiveSession() {
     var session = SparkSession.getActiveSession();
     return session.isEmpty() || session.get().sparkContext().isStopped()
         ? Optional.empty()

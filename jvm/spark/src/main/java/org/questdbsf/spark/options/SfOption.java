@@ -457,7 +457,8 @@ public enum SfOption {
       of(LIST),
       null,
       "Error codes of the [rules](errors.md#rules-that-allow-lifts) to lift, if the rejected result"
-          + " is what you intend. Adds to the catalog's list."),
+          + " is what you intend. Adds to the catalog's list, which SQL can"
+          + " [change](catalog.md#lift-a-rejection-in-sql)."),
   IGNORE_WARNINGS(
       of(LIST),
       null,
