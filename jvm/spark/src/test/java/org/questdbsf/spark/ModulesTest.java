@@ -41,7 +41,7 @@ class ModulesTest {
   private static final String TABLES_FOR_SPARK =
       "audit exact filter read statement views staged staged.request staged.server.RowFilter"
           + " staged.server.TimeRanges staged.rows.Committed staged.rows.Numbering"
-          + " staged.commit.TableCreation staged.recovery.SwapRecovery"
+          + " staged.rows.EqualKeys staged.commit.TableCreation staged.recovery.SwapRecovery"
           + " staged.recovery.UnfinishedRewrite staged.ending.Rollback staged.ending.StagedFailure"
           + " staged.ending.TargetState";
 

@@ -39,7 +39,7 @@ class PackagesTest {
       driver     deadletter driver.check driver.command driver.commit driver.watch internals internals.ui ledger options plan report state
       ui         driver internals internals.ui options report state
       correction driver driver.check internals options plan
-      rowid      driver internals options plan report
+      rowid      internals options plan report
       write      advice correction deadletter driver driver.check driver.commit driver.watch encode internals json lane ledger options plan read report rowid state ui
       catalog    correction driver driver.check driver.commit internals options plan read report rowid state ui write
       repair     deadletter internals json ledger options plan report rowid

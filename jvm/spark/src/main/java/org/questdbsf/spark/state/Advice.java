@@ -209,9 +209,9 @@ public final class Advice {
   private static String withoutMarkdown(String text) {
     // "[words](losses.md#part)" becomes "words (questdb-sf manual losses)".
     String withoutLinks =
-        text.replaceAll("\\[([^]]*)]\\((\\w+)[^)]*\\)", "$1 (questdb-sf manual $2)");
+        text.replaceAll("\\[([^]]*)]\\(([\\w-]+)[^)]*\\)", "$1 (questdb-sf manual $2)");
     // "`losses.md`" becomes "questdb-sf manual losses".
-    return withoutLinks.replaceAll("`(\\w+)\\.md`", "questdb-sf manual $1").replace("`", "");
+    return withoutLinks.replaceAll("`([\\w-]+)\\.md`", "questdb-sf manual $1").replace("`", "");
   }
 
   /**
