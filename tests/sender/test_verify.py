@@ -25,7 +25,7 @@ CALL = re.compile(r"\b([a-z_][a-z_0-9]+)\(|\b(SHOW [A-Z]+)")
 OF_VALUES = re.compile(
     "abs|approx_count_distinct|avg|base64|cast|coalesce|concat|count|dim_length|first|greatest|last|left|length|"
     "length_bytes|lower|max|md5|min|rank|replace|round|row_number|sha256|sign|starts_with|strpos|substring|sum|"
-    "date_trunc|timestamp_floor|rnd_uuid4"
+    "count_distinct|date_trunc|timestamp_floor|rnd_uuid4"
 )
 """The functions that only compute with their arguments. Any other one that the server has counts as metadata."""
 NOT_OF_SERVER = {
@@ -42,6 +42,7 @@ NOT_OF_SERVER = {
     "to_json",
     "to_timestamp",
     "try_cast",
+    "unix_micros",
     "SHOW PARTITIONS",
     "SHOW TABLES",
 }
