@@ -265,7 +265,7 @@ public final class ColumnChanges {
           name,
           type.type(),
           "declare it as",
-          " on the catalog before its first use, or run " + inQuestDb + " in QuestDB");
+          " on the catalog, or run " + inQuestDb + " in QuestDB");
     }
     return new Step(
         "ADD COLUMN " + newName(name) + " " + type.ddl(), () -> record(name, add.dataType(), type));

@@ -28,7 +28,8 @@ final class SessionChoices {
                       SfOption.NULLS_BYTE,
                       SfOption.NULLS_SHORT,
                       SfOption.SERVER_TIMESTAMP,
-                      SfOption.TIMESTAMP_UNITS)
+                      SfOption.TIMESTAMP_UNITS,
+ SfOption.VERSION_COLUMN)
                   .map(SfOption::key))
           .collect(Collectors.toUnmodifiableSet());
 

@@ -47,10 +47,11 @@ final class CopiedIds {
       throw Allowed.rejection(
           ErrorCode.KAFKA_KEYS_COPIED,
           ("The columns topic, partition and offset were read from %s, so each row would replace"
-                  + " the stored row with its timestamp and keys. To add derived rows beside the"
-                  + " stored ones, %s.")
+                  + " the stored row with its timestamp and keys. To correct the stored rows, use"
+                  + " UPDATE or MERGE instead. Only if the stored rows must stay beside the new"
+                  + " ones, %s.")
               .formatted(request.options().target(), KafkaKeys.RECIPE),
-          "To correct the stored rows");
+          "To correct them by this append");
     }
   }
 
@@ -61,9 +62,9 @@ final class CopiedIds {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           ("The column sf_row_id comes from a query or a view of %s, so each row would replace"
-                  + " the stored row with its timestamp and ID. To add derived rows beside the"
-                  + " stored ones, %s. To correct the stored rows, read the table by its name,"
-                  + " and select sf_row_id.")
+                  + " the stored row with its timestamp and ID. To correct the stored rows, read"
+                  + " the table by its name, and select sf_row_id. To add derived rows beside the"
+                  + " stored ones, %s.")
               .formatted(request.options().target(), renewal(settings)));
     }
   }

@@ -121,7 +121,7 @@ class TypeAdviceTest extends WithTestServer {
     String error = rejection(type, value);
     Errors.says(error, table, "'order by'", loss, "stop the table's writers");
     follow(error);
-    assertEquals(List.of(), write(type, value));
+    assertEquals(List.of(), write(type, value, "ntz_zone", "UTC")); // which a date then needs
     assertEquals(result, column());
   }
 

@@ -106,7 +106,7 @@ public record EqualKeys(String version, boolean keepsIdentical) {
                     version == null ? "" : " and the same '%s'".formatted(version)))
         .advising(
             ("%s To keep the last row that a task sends, set allow=%s. In SQL, first run"
-                    + " SET spark.sql.catalog.NAME.allow=%2$s.")
+                    + " SET spark.sql.catalog.NAME.allow=%2$s, with your catalog's name.")
                 .formatted(advice(table), ErrorCode.ROWS_MERGED));
   }
 
