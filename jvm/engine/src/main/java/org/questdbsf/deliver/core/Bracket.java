@@ -56,11 +56,6 @@ final class Bracket {
     return closing != null && context.head() <= transaction.last();
   }
 
-  /** Whether this connection's transaction is over, so that the next needs another connection. */
-  boolean isOver() {
-    return closing != null && !isOpen();
-  }
-
   /** Whether all frames are sent, and their commit is not. */
   boolean awaitsCommit() {
     return isOpen()

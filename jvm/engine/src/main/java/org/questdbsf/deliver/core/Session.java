@@ -123,10 +123,6 @@ final class Session {
       context.emit(new Action.Close(CLOSE_MILLIS));
       throw Disconnect.planned("another sender needs its connection permit");
     }
-    if (bracket.isOver() && !lookups.isAsking()) { // so the next commit need not wait to connect
-      context.emit(new Action.Close(CLOSE_MILLIS));
-      throw Disconnect.planned("its transaction is committed");
-    }
     acks.apply(held.leaveIfAnswered());
     if (transmitter.awaitsOrder()) {
       acks.accept(held.takeNamed());
