@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 
 /**
  * A text column that gets numbers, booleans or timestamps. No value is lost, but queries compare
- * them as text, so every way of writing warns of it.
+ * them as text, so a write rejects it, or warns if it learns of it late.
  *
  * @param fix gives the column a type for these values
  */
@@ -28,7 +28,8 @@ public record TextColumn(TypeChange fix) implements Serializable {
   public static Optional<TextColumn> of(
       String table, String column, List<String> dedupKeys, ColumnType type, ColumnType values) {
     ColumnType fitting = type.isText() ? typeFor(values) : null;
-    if (fitting == null) {
+    // A SYMBOL is never inferred, so whoever has declared one for integers means them as IDs.
+    if (fitting == null || (type.type() == QwpType.SYMBOL && fitting.type() == QwpType.LONG)) {
       return Optional.empty();
     }
     ColumnRole role = ColumnRole.among(dedupKeys, column);

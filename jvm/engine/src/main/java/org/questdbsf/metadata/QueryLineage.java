@@ -280,7 +280,13 @@ final class QueryLineage {
             .mapToObj(i -> " " + rest.get(i).token.text())
             .filter(text -> !text.equalsIgnoreCase(" fill") && !text.equals(" ("))
             .collect(Collectors.joining());
-    return RecordedView.survivesRounding(column.type, clause) ? column : Column.plain(column.name);
+    boolean fillsHours = // and so adds buckets that begin no day
+        find(rest, start, Set.of("fill")) < rest.size()
+            && !clause.matches("(?s) (?i:sample by) \\d*[dwMy]\\b.*");
+    return RecordedView.survivesRounding(column.type, clause)
+            && !(fillsHours && column.type.isDate())
+        ? column
+        : Column.plain(column.name);
   }
 
   /** Whether FILL gives the aggregates values that no row has. */

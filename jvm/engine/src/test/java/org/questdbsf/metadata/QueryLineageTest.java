@@ -47,6 +47,7 @@ class QueryLineageTest {
           .     | SELECT day FROM t UNION SELECT day FROM missing
           DW    | SELECT day, last(wall) FROM t SAMPLE BY 1M FILL(PREV) ORDER BY day
           D.    | SELECT day, last(wall) FROM t SAMPLE BY 1d FILL(0)
+          .W    | SELECT day, last(wall) FROM t SAMPLE BY 12h FILL(PREV)
           .W    | SELECT day, wall FROM t SAMPLE BY 1d ALIGN TO CALENDAR TIME ZONE 'Europe/Oslo'
           D.    | SELECT day, sum(n) FROM (t ORDER BY wall) TIMESTAMP(wall) SAMPLE BY 5h
                 | t PIVOT (sum(n) FOR n IN (1, 2) GROUP BY day)

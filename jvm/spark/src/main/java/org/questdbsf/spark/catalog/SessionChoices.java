@@ -29,7 +29,7 @@ final class SessionChoices {
                       SfOption.NULLS_SHORT,
                       SfOption.SERVER_TIMESTAMP,
                       SfOption.TIMESTAMP_UNITS,
- SfOption.VERSION_COLUMN)
+                      SfOption.VERSION_COLUMN)
                   .map(SfOption::key))
           .collect(Collectors.toUnmodifiableSet());
 

@@ -175,6 +175,8 @@ public final class Randomness {
       return byId.getOrDefault(column.exprId().id(), Kind.STABLE);
     } else if (value.nodeName().startsWith("InputFile")) {
       return Kind.STABLE; // although Spark calls it nondeterministic
+    } else if (value.nodeName().equals("CurrentBatchTimestamp")) {
+      return Kind.CONSTANT; // likewise; a repeated micro-batch has the same time
     }
     List<Expression> parts = Trees.children(value);
     Kind ofParts = parts.stream().map(this::kindOf).reduce(Kind.CONSTANT, Kind::and);

@@ -47,8 +47,9 @@ public record LocalZones(SfOptions options, ZoneId session) {
             ? "column_types='%s TIMESTAMP'".formatted(column)
             : "ntz_zone=UTC";
     return ("Choose the zone that the stored rows have. For %s, which appends have used by default,"
-            + " set %s on the write or the catalog. For %s, the session's zone, %sconvert the"
-            + " values with CAST(... AS TIMESTAMP).")
+            + " set %s on the write or the catalog. For %s, the session's zone, which MERGE and"
+            + " UPDATE have used, %sconvert the values with CAST(... AS TIMESTAMP). With the other"
+            + " zone, rows are stored beside the ones that they should replace.")
         .formatted(
             isDate ? "midnight in UTC" : "UTC",
             inUtc,

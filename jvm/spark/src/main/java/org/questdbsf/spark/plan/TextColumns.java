@@ -36,15 +36,9 @@ public final class TextColumns {
       ColumnType values = valuesOf(column);
       Optional.ofNullable(values == null ? null : rules.column(column.name()))
           .flatMap(own -> rules.asText(table.name(), own, values))
-          .filter(text -> !isLabel(text.fix()))
           .ifPresent(found::add);
     }
     return found;
-  }
-
-  /** Spark never infers a SYMBOL, so whoever has declared one for integers means them as IDs. */
-  private static boolean isLabel(TypeChange fix) {
-    return fix.from().type() == QwpType.SYMBOL && fix.to().type() == QwpType.LONG;
   }
 
   /** TABLE_MISMATCH for these columns of one table, which must not be empty. */
