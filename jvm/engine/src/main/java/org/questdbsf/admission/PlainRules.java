@@ -97,6 +97,7 @@ public final class PlainRules {
     return table.dedupKeys().stream().anyMatch(TableSpec.ROW_ID::equalsIgnoreCase);
   }
 
+  /** The error for a row without an ID. */
   public SfException nullRowId() {
     return Allowed.rejection(
         ErrorCode.NULL_DEDUP_KEY,
@@ -106,6 +107,7 @@ public final class PlainRules {
         "To store null IDs");
   }
 
+  /** The error for a row that lacks a value of a type without a null. */
   public SfException missing(String column, QwpType type) {
     return mismatch(
         ("Column '%s' of table '%s' is %s, which has no null, and a row has no value for it. Give"
@@ -113,6 +115,7 @@ public final class PlainRules {
             .formatted(column, name, type, zero(type), option(type)));
   }
 
+  /** The error for a new column of a type without a null. */
   public SfException added(String column, QwpType type) {
     return mismatch(
         ("The rows would add column '%s' to table '%s' as %s, which has no null, so its other rows"
@@ -121,6 +124,7 @@ public final class PlainRules {
             .formatted(column, name, type, zero(type), option(type)));
   }
 
+  /** The error for an upsert that lacks a column with stored values. */
   public SfException erased(String column) {
     return Allowed.rejection(
         ErrorCode.COLUMNS_OMITTED,

@@ -121,7 +121,8 @@ class TypeAdviceTest extends WithTestServer {
     String error = rejection(type, value);
     Errors.says(error, table, "'order by'", loss, "stop the table's writers");
     follow(error);
-    assertEquals(List.of(), write(type, value, "ntz_zone", "UTC")); // which a date then needs
+    String[] zoneOfDates = type.equals("DATE") ? new String[] {"ntz_zone", "UTC"} : new String[0];
+    assertEquals(List.of(), write(type, value, zoneOfDates));
     assertEquals(result, column());
   }
 
