@@ -100,7 +100,7 @@ final class ReplyModes {
             peer.listen();
           }
         };
-    return new Mode("refuses: " + name, end, error, script, Conversation::refuseSql);
+    return new Mode("refuses: " + name, end, error, script, null);
   }
 
   private static void durable(Conversation peer) throws IOException {
