@@ -237,7 +237,7 @@ FAULTS = (
     Fault(
         "an OK that may be for another table counts without a lookup",
         f"{CORE}/HeldOks.java",
-        "verdict == OkAudit.Evidence.PROVEN || !tables.checksAll()",
+        "verdict == OkAudit.Evidence.PROVEN && !tables.awaitsRecord()",
         "verdict != null",
         (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
         simulated=True,
