@@ -1,10 +1,12 @@
-"""Trials of the advice that ``Sender`` gives. They are told like :mod:`.stories`, in a process outside UTC."""
+"""Trials of the advice that ``Sender`` gives. They are told like :mod:`.stories`."""
 
 from __future__ import annotations
 
 import re
+import time
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any
 
@@ -128,6 +130,18 @@ def _numbers_for_text(scene: Scene) -> str:
     return message
 
 
+@contextmanager
+def _outside_utc() -> Iterator[None]:
+    try:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("TZ", "America/New_York")
+            time.tzset()
+            yield
+    finally:
+        time.tzset()
+
+
+@_outside_utc()
 def _local_time(scene: Scene) -> str:
     _table(scene, "id LONG, v LONG", KEYED)
     local = NOON.astimezone().replace(tzinfo=None)
@@ -159,6 +173,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "Sender adds a boolean": _added_boolean,
     "Sender with a null row ID": _null_row_id,
     "Sender with numbers for text": _numbers_for_text,
-    "Sender with a local time": _local_time,
     "Sender with a date as a number": _date_as_number,
 }
+ALONE: dict[str, Callable[[Scene], str]] = {"Sender with a local time": _local_time}
+"""It changes the time zone of the process."""

@@ -26,6 +26,7 @@ from integration.proofs.mistakes import (
     kafka_tables,
     keys,
     missing_values,
+    plain_sender,
     stories,
     streams,
     times,
@@ -312,7 +313,7 @@ def _follow_cures(run: Run, spark: Any) -> None:
         (name, "streams"): partial(stories.tell, story, *place, log)
         for name, story in (streams.ALL | declarations.ALL).items()
     }
-    for context, group in (("batch", RISKS), ("alone", ALONE)):
+    for context, group in (("batch", RISKS), ("alone", ALONE | plain_sender.ALONE)):
         trials |= {
             (name, context): partial(stories.tell, story, *place, log)
             for name, story in group.items()
