@@ -167,6 +167,13 @@ public final class WriteRun {
     }
   }
 
+  /** See {@link CommitHistory#writesDirectly}. */
+  public void writesDirectly() {
+    if (watch != null) {
+      watch.commits.writesDirectly();
+    }
+  }
+
   /** Queues an event about this write. Any thread. */
   void post(BiConsumer<DriverState, WriteState> event) {
     registry.loop.post(driver -> event.accept(driver, state));

@@ -34,6 +34,7 @@ public final class CommitHistory {
   private LedgerStorage.BatchPlan currentPlan;
   private boolean isEndless; // the file says that any micro-batch may lack markers
   private boolean hasWrittenUnmarked; // since the current micro-batch began
+  private Boolean hadMarkers; // null before the first direct write
 
   /**
    * Touches no file.
@@ -86,6 +87,16 @@ public final class CommitHistory {
     hasWrittenUnmarked = true;
     if (files != null && !isEndless) {
       saveSince(Long.MAX_VALUE);
+    }
+  }
+
+  /** The same for a write whose tasks store the rows, if this checkpoint has ever had markers. */
+  public synchronized void writesDirectly() {
+    if (hadMarkers == null) {
+      hadMarkers = files != null && loadSince().isPresent();
+    }
+    if (hadMarkers) {
+      writesUnmarked();
     }
   }
 

@@ -70,10 +70,14 @@ final class ExactCommit {
 
   /** Identifies the write. Call this before any wait, so that a checkpoint knows this release. */
   void identify() {
+    SfOptions options = run.options();
     if (!run.settings().holdsRows()) {
+      // Another write of a foreachBatch, as to a table with keys, says nothing about the markers.
+      if (run.settings().streaming() || ExactWrites.areTurnedOff(options)) {
+        run.writesDirectly();
+      }
       return;
     }
-    SfOptions options = run.options();
     run.commitHistory(context)
         .ifPresent(
             batch -> {
