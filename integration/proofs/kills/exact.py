@@ -195,11 +195,6 @@ class _Kills:
             stream.expected.update(ids(stream))
 
     def _catch_commits(self) -> None:
-        def copied(stream: _ExactStream) -> range:
-            ids = stream.ids(stream.files - 1)
-            # A whole copy at this moment would pass for an INSERT that is still on its way.
-            return ids[: len(ids) // 2] if stream.is_staged and not stream.is_stored else ids
-
         for stream in self._streams:
             stream.relay.catch()
         self._feed()
@@ -207,7 +202,7 @@ class _Kills:
         for stream in self._streams:
             if stream.is_stored:
                 stream.relay.deliver()
-        self._copy(copied)
+        self._copy(lambda stream: stream.ids(stream.files - 1))
 
     def _await_work(self) -> None:
         def has_begun(stream: _ExactStream) -> bool:

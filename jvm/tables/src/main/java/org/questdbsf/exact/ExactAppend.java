@@ -288,14 +288,14 @@ public final class ExactAppend {
     Marker marker = intents(markers, List.of(part)).get(0).staged(insert);
     markers.record(key, marker);
     try {
-      insert.send(db, settings, staging, part.table(), () -> noteSent(markers, marker));
+      insert.send(db, settings, staging, part.table());
     } catch (SqlOnce.SentFailure e) {
       SqlFailure failure = e.failure();
       if (failure != null && !failure.mayHaveRun()) {
         markers.record(key, marker.as(State.VOID));
         throw failure;
       }
-      insertInDoubt.addAll(List.of(marker, marker.as(State.SENT)));
+      insertInDoubt.add(marker);
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -305,17 +305,6 @@ public final class ExactAppend {
     markers.record(key, marker.as(State.COMMITTED));
     noteStored(db, part);
     insertInDoubt.clear();
-  }
-
-  /** Without this marker, a restart could mistake another writer's rows for those of the INSERT. */
-  private void noteSent(MarkerTables markers, Marker marker) {
-    try {
-      markers.record(key, marker.as(State.SENT));
-    } catch (SqlFailure e) {
-      LOG.debug("Cannot record that the INSERT was sent.", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Returns only if the rows are stored after all. A write that has taken effect must not fail. */

@@ -36,8 +36,6 @@ record Marker(
     BEGUN,
     /** Recorded before an INSERT from a staging table. */
     STAGED,
-    /** That INSERT has left the driver. */
-    SENT,
     /** Committed after the table's rows. */
     COMMITTED,
     /** The table does not have the rows, or the user has asked to send them again. */

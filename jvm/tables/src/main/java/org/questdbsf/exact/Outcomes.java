@@ -149,7 +149,7 @@ final class Outcomes {
       case COMMITTED, VOID -> last;
       case INTENT -> last.as(State.VOID);
       case BEGUN -> hasTransactionSince(last) ? last : last.as(State.VOID);
-      case STAGED, SENT ->
+      case STAGED ->
           last.as(
               insertOf(last.id(), all).orElseThrow().outcome(db, last, () -> isUntouched(last)));
     };

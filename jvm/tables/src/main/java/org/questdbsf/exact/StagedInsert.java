@@ -31,12 +31,17 @@ import org.questdbsf.staged.server.TimeRanges;
  *
  * <p>SQL cannot commit a marker with the rows. So a few staged rows serve as <i>witnesses</i>:
  * their copies in the table are counted before the statement, and again if its answer is lost.
+ * Another writer may store the same rows, so they count only if the server has run the statement.
  *
  * @param witnesses their numbers
  * @param before their copies in the table; negative if the table was suspended
+ * @param micros the server's time, from which on only the statement reads the staging table
  */
-record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
+record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long micros) {
   private static final int WITNESSES = 8;
+
+  /** Ends the name of a fenced staging table whose statement has run. */
+  private static final String RAN = "_ran";
 
   /** After this time without an answer, the outcome is looked up. The statement may go on. */
   private static final int ANSWER_MILLIS = 600_000;
@@ -60,10 +65,10 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
       chosen.add(
           StagedRows.number(attempt, i * (rows.accepted().get(attempt) - 1) / (WITNESSES - 1)));
     }
-    StagedInsert uncounted = new StagedInsert(rows, List.copyOf(chosen), -1);
-    return isApplied
-        ? new StagedInsert(rows, uncounted.witnesses, uncounted.copiesIn(db, staging, target))
-        : uncounted;
+    StagedInsert uncounted = new StagedInsert(rows, List.copyOf(chosen), -1, 0);
+    long before = isApplied ? uncounted.copiesIn(db, staging, target) : -1;
+    long now = (Long) db.rows("SELECT systimestamp()::long").get(0).get(0);
+    return new StagedInsert(rows, uncounted.witnesses, before, now);
   }
 
   /** The server would cast values without a check. */
@@ -82,12 +87,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
   }
 
   /** Sends the statement once. */
-  void send(
-      StagingSql db,
-      ConnectSettings settings,
-      TableDescription staging,
-      String table,
-      Runnable whenSent)
+  void send(StagingSql db, ConnectSettings settings, TableDescription staging, String table)
       throws SqlFailure, SqlOnce.SentFailure, InterruptedException {
     List<String> columns = StagedRows.columns(staging).stream().map(Sql::identifier).toList();
     String insert =
@@ -98,7 +98,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
                 String.join(", s.", columns),
                 db.joinThatFailsDuringReplay(staging.name()),
                 rows.from(staging, "true"));
-    new SqlOnce(db.sql(), db.host(), settings, ANSWER_MILLIS).whenSent(whenSent).run(insert);
+    new SqlOnce(db.sql(), db.host(), settings, ANSWER_MILLIS).run(insert);
   }
 
   private String witnessRows(TableDescription staging) {
@@ -142,38 +142,65 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
    */
   State outcome(StagingSql db, Marker last, SqlOverHttp.Statements<Boolean> isUntouched)
       throws SqlFailure, InterruptedException {
-    TableDescription found = rows.find(db).orElse(null);
-    if (found == null) {
-      return last.state();
-    }
-    String fenced = rows.stem() + "_" + Long.toHexString(last.attempt());
-    if (!found.name().equals(fenced)) {
-      db.rows(statement("RENAME TABLE %s TO %s", found.name(), fenced));
-    }
+    boolean hasRun = fence(db, last.attempt());
     db.awaitInsertsFrom(rows.stem());
-    TableDescription staging = found.named(fenced);
+    TableDescription staging = rows.find(db).orElse(null);
     TableDescription target = db.find(last.table()).orElse(null);
-    if (target == null || before < 0 || !Outcomes.awaitLogged(db, target.name())) {
+    if (staging == null
+        || target == null
+        || before < 0
+        || !Outcomes.awaitLogged(db, target.name())) {
       return last.state();
     }
     target = db.require(last.table()); // with the columns that its log has added
     long rise = copiesIn(db, staging, target) - before;
-    // Another writer may have added copies of the witnesses, but hardly of all rows.
     if (rise > 0
         && rows.presenceIn(db, staging, target, false) == StagedRows.Presence.ALL
         && rise >= copiesAmongAccepted(db, staging)) {
-      boolean isOwn = last.state() == State.SENT && hasTransactionOfItsSize(db, last, staging);
-      return isOwn ? State.COMMITTED : last.state();
+      return hasRun && hasTransactionOfItsSize(db, last, staging) ? State.COMMITTED : last.state();
     }
     return target.ttl().isEmpty() && isUntouched.run() ? State.VOID : last.state();
   }
 
-  /** A feed of the same rows stores them in smaller transactions than this statement does. */
+  /**
+   * Renames the staging table, and tells whether the statement had begun. The new name keeps that
+   * answer, because the comparisons that follow read the table too.
+   */
+  private boolean fence(StagingSql db, long attempt) throws SqlFailure, InterruptedException {
+    String name = rows.currentName(db).orElse(null);
+    String fenced = rows.stem() + "_" + Long.toHexString(attempt);
+    if (name == null || name.startsWith(fenced)) {
+      return (fenced + RAN).equals(name);
+    }
+    boolean hasBegun = wasRead(db);
+    db.rows(statement("RENAME TABLE %s TO %s", name, hasBegun ? fenced + RAN : fenced));
+    return hasBegun;
+  }
+
+  /**
+   * An INSERT that has begun goes on without its client. The server forgets the staging table's
+   * reader when it restarts, or after a few idle minutes.
+   */
+  private boolean wasRead(StagingSql db) throws SqlFailure, InterruptedException {
+    String readers =
+        "SELECT 1 FROM reader_pool() WHERE starts_with(table_name, %s) AND last_access_timestamp::long > %sL"
+            .formatted(Sql.literal(rows.stem()), micros);
+    try {
+      return !db.rows(readers).isEmpty();
+    } catch (SqlFailure e) {
+      if (e.isDenied()) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /** Tells the statement from a feed of the same rows, in case it has failed on the server. */
   private boolean hasTransactionOfItsSize(StagingSql db, Marker last, TableDescription staging)
       throws SqlFailure, InterruptedException {
     String table = db.require(last.table()).name();
     if (db.transactionCount(table) == last.count().logged() + 1) {
-      return true; // which also holds after a restart, when the server has forgotten the sizes
+      return true;
     }
     return db.countFrom(
             "tables() WHERE table_name = %s AND wal_tx_size_max >= %s"
@@ -190,7 +217,8 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
   }
 
   /**
-   * The stored form: the staging table, the accepted and the repeated attempts, and the witnesses.
+   * The stored form: the staging table, the accepted and the repeated attempts, the witnesses, their
+   * copies and the time.
    */
   String text() {
     return String.join(
@@ -199,7 +227,8 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
         text(rows.accepted().keySet()),
         text(rows.repeated()),
         text(Set.copyOf(witnesses)),
-        Long.toString(before));
+        Long.toString(before),
+        Long.toString(micros));
   }
 
   private static String text(Set<Long> numbers) {
@@ -214,7 +243,8 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before) {
     SortedMap<Long, Long> accepted = new TreeMap<>();
     numbers(words[1]).forEach(attempt -> accepted.put(attempt, 0L));
     StagedRows rows = new StagedRows(words[0], accepted, 0, Set.copyOf(numbers(words[2])));
-    return new StagedInsert(rows, numbers(words[3]), Long.parseLong(words[4]));
+    return new StagedInsert(
+        rows, numbers(words[3]), Long.parseLong(words[4]), Long.parseLong(words[5]));
   }
 
   private static List<Long> numbers(String text) {

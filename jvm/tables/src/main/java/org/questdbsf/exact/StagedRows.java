@@ -106,13 +106,15 @@ public record StagedRows(
     return attempt * POSITIONS + position;
   }
 
+  /** The table's name now; empty if it is missing. */
+  Optional<String> currentName(StagingSql db) throws SqlFailure, InterruptedException {
+    // A failed task may have created the table again, after a fence had renamed it.
+    return MarkerTables.startingWith(db, stem).stream().max(Comparator.comparing(String::length));
+  }
+
   /** Describes the table once all its rows are visible; empty if it is missing or suspended. */
   Optional<TableDescription> find(StagingSql db) throws SqlFailure, InterruptedException {
-    // A failed task may have created the table again, after a fence had renamed it.
-    String name =
-        MarkerTables.startingWith(db, stem).stream()
-            .max(Comparator.comparing(String::length))
-            .orElse(null);
+    String name = currentName(db).orElse(null);
     return name != null && db.awaitApplied(name) ? db.findAfterReplay(name) : Optional.empty();
   }
 

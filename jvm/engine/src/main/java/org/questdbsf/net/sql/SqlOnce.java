@@ -54,8 +54,6 @@ public final class SqlOnce {
   private final ConnectSettings settings;
   private final int answerMillis;
 
-  private Runnable whenSent = () -> {};
-
   /** Waits for the statement's response for {@code answerMillis}. */
   public SqlOnce(SqlOverHttp client, Endpoint host, ConnectSettings settings, int answerMillis) {
     this.client = client;
@@ -75,14 +73,6 @@ public final class SqlOnce {
     client.query(host, PROBE); // finds the path, and waits for a rotated secret
     String path = new SqlPaths(client.path(), client.server().host(host)).preferred();
     return fitsUrl(sql, path) ? overHttp(new Request(sql, null, true, path)) : overQwp(sql);
-  }
-
-  /**
-   * Runs an action as soon as the statement has left, unless the statement is too long for a URL.
-   */
-  public SqlOnce whenSent(Runnable action) {
-    whenSent = action;
-    return this;
   }
 
   /** Proxies and servers have their own limits, so a query of the same length tries them. */
@@ -121,7 +111,6 @@ public final class SqlOnce {
     SqlExchange exchange = null;
     try {
       exchange = dial(request, patient());
-      whenSent.run();
       refuseIfTooLarge(exchange.await().body());
       return whole(exchange.read());
     } catch (SqlFailure e) {

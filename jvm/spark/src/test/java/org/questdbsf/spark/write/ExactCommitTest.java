@@ -75,6 +75,22 @@ class ExactCommitTest extends ExactFixture {
   }
 
   @Test
+  void aLoadOfTheSameRowsDoesNotPassForALostInsert() throws Exception {
+    relay.faults.add(Fault.DROP);
+    relay.meanwhile = () -> insertCopies(FIRST);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> write(STAGED).task(FIRST).commit());
+    assertRows(FIRST);
+  }
+
+  @Test
+  void anUnansweredInsertIsStoredOnceBesideALoadOfTheSameRows() throws Exception {
+    relay.faults.add(Fault.LOSE_ANSWER);
+    relay.meanwhile = () -> insertCopies(FIRST);
+    write(STAGED).task(FIRST).commit();
+    assertRows(FIRST, FIRST);
+  }
+
+  @Test
   void aCutBeforeTheCommitIsReplayedWithoutFence() throws Exception {
     ExactWrite write = write(HELD, "frame_rows", "2").task(FIRST);
     pools.closeLanes();

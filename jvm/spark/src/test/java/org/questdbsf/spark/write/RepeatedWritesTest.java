@@ -76,8 +76,7 @@ class RepeatedWritesTest extends ExactFixture {
   void restartSettlesTheCommitOfDeadDriver(Fault fault, long share) throws Exception {
     insertCopies(ROWS);
     relay.faults.add(fault);
-    // The driver is gone only when it has recorded all that it would.
-    relay.meanwhile = () -> awaitSentMarker(share);
+    relay.meanwhile = () -> relay.down(true);
     ExactWrite dying = write(share, "reconnect_max_duration_millis", "300").task(ROWS);
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> commit(dying, firstRun(), 0, SINK, 0));
     relay.down(false);
@@ -87,14 +86,21 @@ class RepeatedWritesTest extends ExactFixture {
     assertEquals(List.of(), temporaryTables("append"));
   }
 
-  private void awaitSentMarker(long share) {
-    String sent =
-        "SELECT 1 FROM questdb_sf_commits WHERE stream = '%s' AND detail LIKE 'sent %%'"
-            .formatted(stream);
-    while (share == STAGED && server.query(sent).isEmpty()) {
-      server.awaitApplied("questdb_sf_commits");
+  @Test
+  void anotherWritersLoadNeverPassesForTheInsertOfDeadDriver() throws Exception {
+    relay.faults.add(Fault.DELAY);
+    relay.meanwhile = () -> relay.down(true);
+    ExactWrite dying = write(STAGED, "reconnect_max_duration_millis", "300").task(ROWS);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> commit(dying, firstRun(), 0, SINK, 0));
+    insertCopies(ROWS);
+    relay.down(false);
+    for (int restart = 0; restart < 2; restart++) { // the first one has read the staging table
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 0, ROWS));
     }
-    relay.down(true);
+    Files.delete(alert());
+    sink(newRun(), 0, ROWS);
+    relay.deliverDelayed();
+    assertRows(ROWS, ROWS);
   }
 
   @Test
@@ -274,6 +280,16 @@ class RepeatedWritesTest extends ExactFixture {
     run.of(1);
     commit(write(HELD).task(ROWS), newRun(), 1, FOREACH_BATCH, 0);
     assertRows(ROWS, ROWS);
+  }
+
+  @Test
+  void aDirectRunBetweenExactOnesIsNotRepeatedBlindly() throws Exception {
+    sink(firstRun(), 0, OTHERS);
+    plan(1, "b");
+    newRun().writesDirectly();
+    insertCopies(ROWS.subList(0, 2));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 1, ROWS));
+    assertRows(OTHERS, ROWS.subList(0, 2));
   }
 
   @Test
