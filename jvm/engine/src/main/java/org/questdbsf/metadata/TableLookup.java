@@ -371,8 +371,10 @@ final class TableLookup {
       }
       Stream<CacheEntry> about = own();
       if (readsAhead() && lacking(own()).findAny().isPresent()) {
+        // A read of another write's staging table would pass for the INSERT that copies its rows.
         Stream<CacheEntry> others =
-            Stream.concat(inRun(), tables.neighbours(names.iterator().next()));
+            Stream.concat(inRun(), tables.neighbours(names.iterator().next()))
+                .filter(table -> !Names.isOfAppends(table.name));
         about =
             Stream.concat(
                     own().toList().stream(),

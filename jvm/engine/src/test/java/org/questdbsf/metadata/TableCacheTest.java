@@ -262,6 +262,21 @@ class TableCacheTest extends WithTestServer {
     assertStatements(1);
   }
 
+  @Test
+  void readingAheadLeavesStagingTablesAlone() throws Exception {
+    List<String> tables = List.of("a_first", "b_second", "c_third", "p_fourth", "p_fifth");
+    String staging = "questdb_sf_append_1";
+    tables.forEach(TableCacheTest::create);
+    create(staging);
+    for (String name : tables) {
+      cache().state(name, Purpose.FIRST_ROW, run, run);
+    }
+    tables.forEach(name -> server.sql("DROP TABLE " + name));
+    server.sql("DROP TABLE " + staging);
+    assertTrue(statementsWith(MANY.get(0)) > 0);
+    assertEquals(0, statementsWith(staging));
+  }
+
   private Map<String, RecordedType> recorded(String name) throws Exception {
     return cache().state(name, Purpose.FRAME, after(SECOND), run).recorded();
   }
