@@ -8,6 +8,7 @@ from contextlib import suppress
 from datetime import date, datetime, timezone
 from pathlib import Path
 from typing import Any
+from uuid import UUID
 
 import pandas as pd
 import pyarrow as pa
@@ -71,6 +72,65 @@ def test_an_upsert_erases_only_on_request(server: ServerProcess, table: str, sen
     server.assert_rows(table, "note", [[None]] * 3)
     assert send({"id": 0, "note": "again"}) == send({"id": 0}, allow=["COLUMNS_OMITTED"]) == 0
     server.assert_rows(table, "note", [[None]] * 3)
+
+
+@pytest.mark.parametrize(
+    ("kind", "ids"),
+    [
+        ("LONG", [1, 2]),
+        ("SYMBOL", ["a", "b"]),
+        ("UUID", [UUID(int=1), UUID(int=2)]),
+        ("TIMESTAMP", [Micros(1), Micros(2)]),
+    ],
+)
+def test_rows_with_an_optional_field_can_be_sent_again(
+    server: ServerProcess, table: str, send: Send, kind: str, ids: list[Any]
+) -> None:
+    server.sql(
+        f"CREATE TABLE {table} (ts TIMESTAMP, id {kind}, note VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL {KEYED}"
+    )
+    rows = [
+        {"at": at, "id": key, **({"note": "kept"} if n == at % 2 else {})}
+        for at in range(3)
+        for n, key in enumerate(ids)
+    ]
+    assert send(*rows) == send(*rows) == 0
+    assert send({"at": 1, "id": ids[1]}) == 1
+    assert server.sql(f"SELECT count(), count(note) FROM {table}") == [[6, 3]]
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_keys_are_compared_across_pages(server: ServerProcess, table: str, order: int) -> None:
+    """One timestamp has more values than a page, and the others are nanoseconds apart."""
+    count = 60_000
+    at = [START * 1000 + 300 * min(n // 3, 13_000) for n in range(count)]
+    rows = pd.DataFrame({"ts": pd.to_datetime(at, utc=True), "id": range(count), "note": "kept"})
+    lacking = rows.drop(columns="note")
+    with open_sender(server) as sender:
+        sender.write(rows[::2], table=table, timestamp="ts", create_table=True, dedup_keys=["id"])
+        sender.write(lacking[1::2][::order], table=table, timestamp="ts")
+        for n in (0, 16_380, 16_384, 22_616, 38_998, 39_000, count - 2):
+            with pytest.raises(DataError, match="COLUMNS_OMITTED"):
+                sender.write(lacking[n : n + 1], table=table, timestamp="ts")
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_count(table, count)
+
+
+def test_a_sender_does_not_erase_its_own_values(server: ServerProcess, table: str) -> None:
+    create(server, table, "note VARCHAR", KEYED)
+    with open_sender(server, auto_flush="off") as sender:
+        for columns in ({"id": 0, "note": "kept", "new": 1}, {"id": 1}, {"id": 1}):
+            sender.row(table, columns=columns, at=Micros(START))
+        for given, lacked in (("note", "new"), ("new", "note")):
+            with pytest.raises(DataError, match=f"COLUMNS_OMITTED.*'{lacked}'"):
+                sender.row(table, columns={"id": 0, given: None}, at=Micros(START))
+        sender.row(table, columns={"id": 0, "note": "kept", "new": None}, at=Micros(START))
+        sender.row(table, columns={"id": 0, "note": "again"}, at=Micros(START))
+        with pytest.raises(DataError, match=r"COLUMNS_OMITTED.*'note'"):
+            sender.write(pa.table({"ts": times(1), "id": [0]}), table=table, timestamp="ts")
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_count(table, 2)
+    assert server.sql(f"SELECT note FROM {table} ORDER BY id") == [["again"], [None]]
 
 
 def test_write_erases_only_with_explicit_nulls(server: ServerProcess, table: str) -> None:

@@ -128,8 +128,9 @@ public final class PlainRules {
   public SfException erased(String column) {
     return Allowed.rejection(
         ErrorCode.COLUMNS_OMITTED,
-        ("A row lacks column '%s' of table '%s', which may have a value at the row's timestamp. An"
-                + " upsert replaces the whole row, and would erase that value. Write all columns.")
+        ("A row lacks column '%s' of table '%s', which may have a value under the row's"
+                + " deduplication keys. An upsert replaces the whole row, and would erase that"
+                + " value. Write all columns.")
             .formatted(column, name),
         "To erase it, pass an explicit null. To accept every omission");
   }

@@ -42,6 +42,9 @@ final class UncheckedFrames {
     if (rules.protectsStoredValues() && oldestMicros != Long.MAX_VALUE) {
       List<String> omitted = rules.valueColumns().stream().filter(this::isOmitted).toList();
       held.learn(server, omitted, oldestMicros);
+      for (String column : omitted) {
+        held.learnKeysFrom(server, column, oldestMicros);
+      }
     }
     List<String> added =
         spec.columns().stream()
@@ -101,19 +104,13 @@ final class UncheckedFrames {
       if (needed != null && mayLackValue(name)) {
         all.add(new Rule(name, lacks, () -> rules.missing(name, needed)));
       } else if (rules.protectsStoredValues() && isOmitted(name) && !stored.isEmpty()) {
-        IntPredicate erases = lacks.and(row -> isWithin(stored, columns.get(""), row));
+        RowKeys keys = new RowKeys(rules.table(), frame);
+        IntPredicate erases =
+            lacks.and(row -> held.effect(Names.fold(name), keys, row) != HeldValues.Effect.NONE);
         all.add(new Rule(name, erases, () -> rules.erased(name)));
       }
     }
     return all;
-  }
-
-  private static boolean isWithin(TimeSpan span, StoredColumn times, int row) {
-    if (times == null || times.isNull(row)) {
-      return true;
-    }
-    long micros = times.integer(row) / (times.type() == QwpType.TIMESTAMP_NANOS ? 1000 : 1);
-    return micros >= span.oldestMicros() && micros <= span.newestMicros();
   }
 
   private static boolean hasValue(StoredColumn column, int row) {

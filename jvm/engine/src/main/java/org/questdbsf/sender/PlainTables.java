@@ -53,6 +53,7 @@ final class PlainTables {
   private final Set<QwpType> zeros;
   private final Allowed allowed;
   private final Map<String, PlainValues> values = new LruMap<>(MOST_REMEMBERED);
+  private final RecentRows recent = new RecentRows();
   private final Map<String, Known> tables = new HashMap<>();
 
   /** The specs of idle tables that are to be created if they get rows again and are missing. */
@@ -370,7 +371,8 @@ final class PlainTables {
       known = new Known();
       known.values =
           values.computeIfAbsent(
-              Names.fold(table), name -> new PlainValues(check.known(), zeros, allowed));
+              Names.fold(table),
+              name -> new PlainValues(check.known(), delivery, recent, zeros, allowed));
       tables.put(Names.fold(table), known);
       check.known().touch(table); // so that it is forgotten even if no row of it is accepted
       TableSpec kept = declared.remove(Names.fold(table));

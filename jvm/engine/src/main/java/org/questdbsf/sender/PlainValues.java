@@ -7,10 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.HeldValues;
+import org.questdbsf.admission.HeldValues.Effect;
 import org.questdbsf.admission.KnownTables;
 import org.questdbsf.admission.PlainRules;
+import org.questdbsf.admission.RowKeys;
 import org.questdbsf.admission.TableSpec.Origin;
+import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
@@ -19,7 +23,9 @@ import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.sender.RowValidator.Rows;
 
 /**
@@ -48,7 +54,12 @@ final class PlainValues {
     static final Verdict UNCHECKED = new Verdict(null, false);
   }
 
+  /** How long an upsert waits for the delivery of the blocks whose values it could erase. */
+  private static final long DELIVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final KnownTables tables;
+  private final Delivery delivery;
+  private final RecentRows recent;
   private final Set<QwpType> zeros;
   private final Allowed allowed;
 
@@ -59,6 +70,8 @@ final class PlainValues {
   private final Map<String, TimeSpan> inBlocks = new HashMap<>(); // which SQL may not show yet
   private final Set<String> addedByOthers = new HashSet<>();
   private HeldValues held = new HeldValues();
+  private OwnValues own;
+  private MessageEncoder encoder; // null until a row's keys are needed
   private boolean hasRows;
   private Layout accepted = new Layout(null);
 
@@ -69,15 +82,24 @@ final class PlainValues {
   private final List<Guarded> guarded = new ArrayList<>();
   private final List<Integer> suspects = new ArrayList<>(); // new without a null, or not text
   private boolean lacksGuarded;
+  private boolean protects;
   private Integer rowIds; // their place in the block, or -1; null if the table needs none
 
-  PlainValues(KnownTables tables, Set<QwpType> zeros, Allowed allowed) {
+  PlainValues(
+      KnownTables tables,
+      Delivery delivery,
+      RecentRows recent,
+      Set<QwpType> zeros,
+      Allowed allowed) {
     this.tables = tables;
+    this.delivery = delivery;
+    this.recent = recent;
+    this.own = new OwnValues(recent);
     this.zeros = zeros;
     this.allowed = allowed;
   }
 
-  /** Asks the server only at the first omission or addition of a column. */
+  /** Asks the server only about an added column, or an omitted one that may have values. */
   @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
   Verdict check(Rows rows, TableState now) throws InterruptedException {
     if (now != state || !prepared.isOf(rows.block())) {
@@ -100,7 +122,8 @@ final class PlainValues {
         }
       }
     }
-    return verdict;
+    String erased = protects && verdict.error == null ? own.erasedBy(rows) : null;
+    return erased == null ? verdict : rejected(rules.erased(erased));
   }
 
   private static Verdict worse(Verdict one, Verdict other) {
@@ -143,17 +166,59 @@ final class PlainValues {
       return Verdict.PASSED;
     }
     TimeSpan times = rows.times();
-    TimeSpan own = inBlocks.getOrDefault(folded, TimeSpan.NONE);
-    TimeSpan stored = first.contains(folded) ? held.of(folded, times.oldestMicros()) : own;
-    stored = stored != null ? stored : ask(column.name, times.oldestMicros());
-    if (own.overlaps(times) || stored != null && stored.overlaps(times)) {
+    TimeSpan unseen = inBlocks.getOrDefault(folded, TimeSpan.NONE);
+    boolean meetsOwn = unseen.overlaps(times);
+    if (meetsOwn && !showOwnBlocks(folded)) {
       return rejected(rules.erased(column.name));
-    } else if (stored == null) {
-      return Verdict.UNCHECKED;
     }
-    long newest = Math.max(times.oldestMicros() - 1, own.plus(stored).newestMicros());
+    TimeSpan stored =
+        first.contains(folded) ? held.of(folded, times.oldestMicros()) : TimeSpan.NONE;
+    stored = stored != null ? stored : ask(column.name, times.oldestMicros());
+    Effect effect =
+        stored == null
+            ? Effect.UNKNOWN
+            : stored.overlaps(times) ? effectOn(column.name, rows) : Effect.NONE;
+    if (effect == Effect.UNKNOWN && meetsOwn) {
+      inBlocks.put(folded, unseen); // the send loop's lookup may be older than those blocks
+      return rejected(rules.erased(column.name));
+    } else if (effect != Effect.NONE) {
+      return effect == Effect.ERASES ? rejected(rules.erased(column.name)) : Verdict.UNCHECKED;
+    }
+    long newest = Math.max(times.oldestMicros() - 1, unseen.plus(stored).newestMicros());
     column.emptyAfter = Math.min(column.emptyAfter, newest);
     return Verdict.PASSED;
+  }
+
+  /** Lets the next question to the server cover this sender's blocks. False in an outage. */
+  private boolean showOwnBlocks(String column) throws InterruptedException {
+    if (!delivery.awaitAcked(delivery.publishedFsn(), DELIVERY_NANOS)) {
+      return false;
+    }
+    inBlocks.remove(column);
+    first.add(column);
+    held.forget(column);
+    return true;
+  }
+
+  /** Compares the keys of rows that all omit a column with those of its stored values. */
+  private Effect effectOn(String column, Rows rows) throws InterruptedException {
+    encoder = encoder != null ? encoder : new MessageEncoder(1024);
+    StoredFrame frame = rows.asFrame(encoder).orElse(null);
+    if (frame == null) {
+      return Effect.ERASES;
+    }
+    RowKeys keys = new RowKeys(state.table(), frame);
+    String folded = Names.fold(column);
+    Effect effect = Effect.NONE;
+    for (int row = 0; effect == Effect.NONE && row < frame.rows(); row++) {
+      effect = held.effect(folded, keys, row);
+      if (effect == Effect.UNKNOWN) {
+        long micros = keys.micros(row);
+        tables.inquire(state, server -> held.learnKeys(server, column, micros));
+        effect = held.effect(folded, keys, row);
+      }
+    }
+    return effect;
   }
 
   /** Null if the server does not tell within a moment. */
@@ -177,7 +242,9 @@ final class PlainValues {
         }
       }
     }
-    if (rows.origin() != Origin.SPARSE && rules != null && rules.protectsStoredValues()) {
+    if (protects && rows.origin() == Origin.SPARSE && prepared.isOf(rows.block())) {
+      own.add(rows);
+    } else if (protects && rows.origin() != Origin.SPARSE) {
       TimeSpan times = rows.times();
       for (ColumnBuffer column : rows.block().columns()) {
         inBlocks.merge(Names.fold(column.name()), times, TimeSpan::plus);
@@ -208,7 +275,10 @@ final class PlainValues {
     rowIds = rules.needsRowIds() ? places.getOrDefault(Names.ROW_ID, -1) : null;
     guarded.clear();
     addedByOthers.clear();
-    boolean protects = rules.protectsStoredValues();
+    protects = rules.protectsStoredValues();
+    if (protects) {
+      own.prepare(next, table);
+    }
     for (String name : rules.valueColumns()) {
       String folded = Names.fold(name);
       QwpType needed = rules.needingValue(name);
@@ -236,6 +306,7 @@ final class PlainValues {
     if (identity != null) {
       List.of(first, written.keySet(), inBlocks.keySet()).forEach(Set::clear);
       held = new HeldValues();
+      own = new OwnValues(recent);
       hasRows = false;
       accepted = new Layout(null);
     }

@@ -3,6 +3,7 @@ package org.questdbsf.sender;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -58,6 +59,13 @@ final class RowValidator {
       }
       int values = cells.length - (cells[cells.length - 1].designated ? 1 : 0);
       return nulls.isEmpty() && values == block.columns().size();
+    }
+
+    /** The frame is valid until the encoder's next use. */
+    Optional<StoredFrame> asFrame(MessageEncoder encoder) {
+      int symbols = block.dictionary().size(); // all count as earlier ones
+      encoder.encode(block, from, to, block.dictionary(), symbols, symbols);
+      return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8);
     }
 
     TimeSpan times() {
@@ -136,10 +144,7 @@ final class RowValidator {
   }
 
   private ConvertedFrame.Fault convert(Rows rows, CheckedSchema schema) {
-    TableBlock block = rows.block;
-    int symbols = block.dictionary().size(); // all count as earlier ones
-    encoder.encode(block, rows.from, rows.to, block.dictionary(), symbols, symbols);
-    return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
+    return rows.asFrame(encoder)
         .flatMap(frame -> schema.match.convert(frame, column -> rows.origin))
         .flatMap(
             converted ->

@@ -5,9 +5,10 @@
  * {@link org.questdbsf.sender.Row}, {@code RowWriter}, {@code FilledBlocks}, {@code
  * FramePublisher}, {@code PlainTables} (registers tables for checking), {@code RowValidator}
  * (rejects rows that do not fit their table), {@code PlainValues} (rejects rows that would invent
- * or erase a value), {@code DateColumns}. {@code PackedRows} takes the rows of Python, and {@code
- * CellRows} with {@code MixedColumns} lets their types vary. {@link org.questdbsf.sender.BuildInfo}
- * reports the running version.
+ * or erase a value, also one of the {@code OwnValues} in its {@code RecentRows}), {@code
+ * DateColumns}. {@code PackedRows} takes the rows of Python, and {@code CellRows} with {@code
+ * MixedColumns} lets their types vary. {@link org.questdbsf.sender.BuildInfo} reports the running
+ * version.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
  * the ring, {@code arrow}, Spark.

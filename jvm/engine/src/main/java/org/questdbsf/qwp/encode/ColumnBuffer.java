@@ -289,6 +289,11 @@ public final class ColumnBuffer {
     return rows.hasValue(block.rows());
   }
 
+  /** Whether an ended row has a value. */
+  public boolean hasValue(int row) {
+    return rows.hasValue(row);
+  }
+
   /** Whether any of the ended rows [from, to) has no value. */
   public boolean hasNulls(int from, int to) {
     return rows.hasNulls(from, to);

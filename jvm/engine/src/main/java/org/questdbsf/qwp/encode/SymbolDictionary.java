@@ -248,6 +248,12 @@ public final class SymbolDictionary {
     return Arrays.copyOfRange(known.encoded, known.textStart(id), known.starts[id + 1]);
   }
 
+  /** Continues a {@link CellHash} with the text of an id. */
+  long addToHash(long hash, int id) {
+    Texts known = texts;
+    return CellHash.add(hash, known.encoded, known.textStart(id), known.starts[id + 1]);
+  }
+
   /** Finds or adds another dictionary's symbol and returns its id here. Producer thread only. */
   int idOf(SymbolDictionary other, int otherId) {
     Texts theirs = other.texts;

@@ -11,7 +11,7 @@
  * org.questdbsf.qwp.encode.BulkColumn} fills a column from columnar memory ({@code Source…})
  * instead of value by value, and {@code ReservedValues} checks those values by the rules of a
  * single put. {@link org.questdbsf.qwp.encode.PackedColumns} fills columns from runs of packed
- * rows.
+ * rows. {@link org.questdbsf.qwp.encode.CellHash} hashes buffered values.
  *
  * <p>No disk, no network, no threads. May depend on: {@code qwp}, {@code error}. Must not depend
  * on: {@code qwp.decode}.
