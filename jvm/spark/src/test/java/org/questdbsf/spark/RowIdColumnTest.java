@@ -127,6 +127,25 @@ class RowIdColumnTest {
   }
 
   @Test
+  void anOverwriteFromACheckpointMustSelectItsIds() throws Exception {
+    Dataset<Row> other = SESSION.sql("SELECT timestamp_seconds(0) ts, 3L v").localCheckpoint();
+    Dataset<Row> stored = read().withColumn("ts", expr("ts + INTERVAL 0 DAY")).localCheckpoint();
+    for (Dataset<Row> rows :
+        List.of(
+            stored,
+            stored.where("v > 0").localCheckpoint(),
+            other.union(read()).localCheckpoint())) {
+      assertRejected("would lose their IDs", () -> rows.writeTo(name).overwrite(expr("true")));
+    }
+    assertRejected("would lose their IDs", stored.writeTo(name)::replace);
+    read().selectExpr("*", "sf_row_id").localCheckpoint().writeTo(name).overwrite(expr("true"));
+    assertRows(UNCHANGED);
+    Dataset<Row> unseen = other.join(read().selectExpr("v w"), expr("v = w"), "left_anti");
+    other.union(unseen.localCheckpoint()).writeTo(name).overwrite(expr("true"));
+    assertRows("3:new 3:new");
+  }
+
+  @Test
   void theShownDefinitionCreatesTheColumn() {
     String shown = SESSION.sql("SHOW CREATE TABLE " + name).first().getString(0);
     SESSION.sql(shown.replace(table, table + "_copy"));

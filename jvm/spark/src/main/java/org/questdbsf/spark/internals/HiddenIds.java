@@ -7,6 +7,8 @@ import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.connector.catalog.SupportsMetadataColumns;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
 
 /** Shows and hides the metadata column {@code sf_row_id} in the read of a table. */
@@ -16,6 +18,17 @@ public final class HiddenIds {
   /** Takes rows that were just loaded, and adds their IDs if those are hidden. */
   public static Dataset<Row> shown(Dataset<Row> rows) {
     return areIn(rows.queryExecution().analyzed()) ? rows.selectExpr("*", Names.ROW_ID) : rows;
+  }
+
+  /** The error for an overwrite that reads this source, and would give its rows new IDs. */
+  public static SfException lost(String source) {
+    return new SfException(
+        ErrorCode.TABLE_MISMATCH,
+        ("This overwrite reads %s, but its rows lack the metadata column sf_row_id, so the"
+                + " stored rows would lose their IDs. To keep the IDs, add selectExpr(\"*\","
+                + " \"sf_row_id\") right after the read, or SELECT *, sf_row_id in SQL. If the"
+                + " rows are new ones, add a column NULL AS sf_row_id, and each gets a new ID.")
+            .formatted(source));
   }
 
   /** Whether a node reads a table that has the metadata column. */

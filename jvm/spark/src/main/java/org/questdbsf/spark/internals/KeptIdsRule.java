@@ -28,7 +28,8 @@ import org.questdbsf.qwp.Names;
  *
  * <p>A row inherits the ID only if the overwrite replaces its source. A row that is derived from
  * one which stays, or by an aggregate or a generator, gets a null, which the sink fills. If the
- * rule cannot follow the rows, it leaves the plan as it is, and the sink rejects the write.
+ * rule cannot follow the rows, it leaves the plan as it is, and the sink rejects the write. The
+ * sink does not see {@link CheckpointedReads}, so the rule rejects those itself.
  */
 final class KeptIdsRule {
   /** The nodes that return all columns of their only input. */
@@ -87,6 +88,11 @@ final class KeptIdsRule {
     if (hasIdsByPosition || columns.stream().anyMatch(HiddenIds::isId)) {
       return plan;
     }
+    for (QuestDbRead read : CheckpointedReads.in(write.query())) {
+      if (read instanceof QuestDbRead.OfTable table && target.isReadBy(WritePlan.of(read))) {
+        throw table.forSpark(HiddenIds.lost("its own table through a checkpoint"));
+      }
+    }
     List<LogicalPlan> ownReads =
         Trees.nodes(write.query()).stream()
             .filter(HiddenIds::areIn)
@@ -103,10 +109,9 @@ final class KeptIdsRule {
 
   /** Empty if stored rows may pass through a node without their IDs. */
   private Optional<Traced> trace(LogicalPlan node) {
-    String kind = node.nodeName();
     boolean readsTable =
         Trees.exists(node, part -> ownReads.stream().anyMatch(read -> read == part));
-    if (!readsTable || DERIVING.contains(kind)) {
+    if (!readsTable || derives(node)) {
       return Optional.of(new Traced(node, null));
     }
     if (isCached(node)) {
@@ -115,12 +120,23 @@ final class KeptIdsRule {
     if (HiddenIds.areIn(node)) {
       return ofRead(HiddenIds.shown(node));
     }
+    String kind = node.nodeName();
     return switch (kind) {
       case "Project" -> ofProject(node);
       case "Join" -> ofJoin(node);
       case "Union" -> ofUnion(node);
       default -> PASSING.contains(kind) ? through(node, 0) : Optional.empty();
     };
+  }
+
+  /** Whether the rows of a node are new ones, whatever its input is. */
+  static boolean derives(LogicalPlan node) {
+    return DERIVING.contains(node.nodeName());
+  }
+
+  /** The right side of a semi join or an anti join gives no rows. */
+  static boolean hasRightRows(LogicalPlan join) {
+    return Trees.output(join).size() > Trees.output(Trees.children(join).get(0)).size();
   }
 
   private boolean isCached(LogicalPlan node) {
@@ -181,9 +197,9 @@ final class KeptIdsRule {
             });
   }
 
-  /** The left side counts first. The right side of a semi join or an anti join gives no rows. */
+  /** The left side counts first. */
   private Optional<Traced> ofJoin(LogicalPlan node) {
-    boolean hasRight = Trees.output(node).size() > Trees.output(Trees.children(node).get(0)).size();
+    boolean hasRight = hasRightRows(node);
     return through(node, 0)
         .flatMap(left -> left.ids == null && hasRight ? through(node, 1) : Optional.of(left));
   }

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.UnaryOperator;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
@@ -32,12 +33,19 @@ final class SessionRules {
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> KeptIdsRule.apply(session, plan)));
       extensions.injectPlanNormalizationRule(
+          session -> new Guarded(Hook.PLAN, plan -> CheckpointedReads.noted(session, plan)));
+      extensions.injectPlanNormalizationRule(
           session -> new Guarded(Hook.PLAN, plan -> PlanRule.apply(session, plan)));
       extensions.injectPreCBORule(
           session -> new Guarded(Hook.PLAN, plan -> CachedDeletes.reveal(plan)));
       extensions.injectPreCBORule(session -> pushdown);
       keepCurrentSchema(extensions);
     }
+  }
+
+  /** Whether a session has these rules. */
+  static boolean areIn(SparkSession session) throws ReflectiveOperationException {
+    return EXTENDED.in(EngineContext.shared()).contains(Scala.call(session, "extensions"));
   }
 
   /** Only the parser is built at the moment when Spark copies a session. It stays as it is. */

@@ -36,14 +36,22 @@ public record WritePlan(
     Function<String, ColumnOrigin> origins) {
 
   static WritePlan unknown(StreamPlan stream) {
+    return withOnly(Optional.empty(), stream);
+  }
+
+  private static WritePlan withOnly(Optional<List<QuestDbRead>> reads, StreamPlan stream) {
     return new WritePlan(
         Answer.UNKNOWN,
-        Optional.empty(),
+        reads,
         Optional::empty,
         stream,
         Set.of(),
         Optional::empty,
         column -> ColumnOrigin.UNTRACED);
+  }
+
+  static WritePlan of(QuestDbRead read) {
+    return withOnly(Optional.of(List.of(read)), StreamPlan.unknown());
   }
 
   static WritePlan of(SparkSession session, V2WriteCommand command) {

@@ -19,6 +19,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.spark.internals.HiddenIds;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
@@ -125,13 +126,7 @@ public final class OwnReads {
    */
   public void rejectLossOfIds(String target) {
     if (own.filter(reads -> !reads.isEmpty()).isPresent()) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          ("This overwrite reads %s, but its rows lack the metadata column sf_row_id, so the"
-                  + " stored rows would lose their IDs. To keep the IDs, add selectExpr(\"*\","
-                  + " \"sf_row_id\") right after the read, or SELECT *, sf_row_id in SQL. If the"
-                  + " rows are new ones, add a column NULL AS sf_row_id, and each gets a new ID.")
-              .formatted(target));
+      throw HiddenIds.lost(target);
     }
   }
 
