@@ -46,6 +46,7 @@ import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.catalog.ToTableCalls;
 import org.questdbsf.spark.driver.LookupOutages;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.internals.CurrentSchema;
 import org.questdbsf.spark.internals.DirectQueries;
 import org.questdbsf.spark.internals.Pipelines;
 import org.questdbsf.spark.internals.PlanLookup;
@@ -88,6 +89,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     this.pipeline = new PipelineTables(options);
     this.schemas = new Schemas(options);
     this.namesakes = new Namesakes(name, options);
+    CurrentSchema.keepWithoutExtension();
   }
 
   @Override

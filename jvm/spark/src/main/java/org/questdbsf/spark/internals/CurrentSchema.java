@@ -1,9 +1,14 @@
 package org.questdbsf.spark.internals;
 
+import java.lang.ref.WeakReference;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.streaming.StreamingQueryListener;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import scala.Option;
@@ -17,8 +22,11 @@ import scala.Option;
  * afterwards. The copy cannot take it until it is complete, so it does when it analyzes its first
  * plan, which precedes the first call of {@code foreachBatch}. Fields are copied, since Spark's
  * setter would ask the server whether the schema exists.
+ *
+ * <p>Without the extension, the catalog adds a listener that does the same. Spark calls it on the
+ * stream's thread before the first micro-batch, while {@code start()} still waits.
  */
-final class CurrentSchema {
+public final class CurrentSchema {
   private static final String CATALOG = "_currentCatalogName";
   private static final String SCHEMA = "_currentNamespace";
   private static final String OUR_CLASS = "org.questdbsf.spark.QuestDbCatalog";
@@ -40,11 +48,7 @@ final class CurrentSchema {
     try {
       Option<?> parent = (Option<?>) Scala.field(session, "parentSessionState");
       if (parent.isDefined()) {
-        Object manager = Scala.call(parent.get(), "catalogManager");
-        Choice choice =
-            new Choice(
-                (Option<?>) Scala.field(manager, CATALOG),
-                (Option<?>) Scala.field(manager, SCHEMA));
+        Choice choice = choiceIn(parent.get());
         noted.put(session, () -> choice);
       }
     } catch (ReflectiveOperationException | RuntimeException e) {
@@ -54,6 +58,54 @@ final class CurrentSchema {
             throw new ReflectiveOperationException(e);
           });
     }
+  }
+
+  private static Choice choiceIn(Object sessionState) throws ReflectiveOperationException {
+    Object manager = Scala.call(sessionState, "catalogManager");
+    return new Choice(
+        (Option<?>) Scala.field(manager, CATALOG), (Option<?>) Scala.field(manager, SCHEMA));
+  }
+
+  /** Covers the later streams of the active session, if it lacks the extension. */
+  public static void keepWithoutExtension() {
+    Option<SparkSession> active = SparkSession.getActiveSession();
+    if (active.isDefined()
+        && Streams.current(active.get()) == null
+        && !Hook.EXTENSION.attempt(() -> SessionRules.areIn(active.get())).orElse(false)) {
+      listenTo(active.get());
+    }
+  }
+
+  private static synchronized void listenTo(SparkSession session) {
+    if (Stream.of(session.streams().listListeners()).noneMatch(Listener.class::isInstance)) {
+      session.streams().addListener(new Listener(session));
+    }
+  }
+
+  @SuppressWarnings("serial") // Spark 4 declares all listeners serializable
+  private static final class Listener extends StreamingQueryListener {
+    private final WeakReference<SparkSession> owner; // Spark never removes a session's listeners
+
+    Listener(SparkSession session) {
+      this.owner = new WeakReference<>(session);
+    }
+
+    @Override
+    public void onQueryStarted(QueryStartedEvent event) {
+      Optional.ofNullable(owner.get())
+          .flatMap(session -> Streams.find(session, event.id().toString()))
+          .ifPresent(stream -> Hook.STREAM.attempt(() -> passTo(stream)));
+    }
+
+    private static Void passTo(StreamingQuery stream) throws ReflectiveOperationException {
+      return apply(choiceIn(stream.sparkSession().sessionState()), Streams.copyOfSession(stream));
+    }
+
+    @Override
+    public void onQueryProgress(QueryProgressEvent event) {}
+
+    @Override
+    public void onQueryTerminated(QueryTerminatedEvent event) {}
   }
 
   /** Applies the noted choice once, if this thread runs a stream. */

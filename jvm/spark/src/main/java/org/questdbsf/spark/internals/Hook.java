@@ -34,7 +34,7 @@ public enum Hook {
   STREAM(
       "A stream to the catalog may create its table and look at sf_dir only with its first rows,"
           + " and exactly_once in foreachBatch may be rejected. A temporary checkpoint gets no"
-          + " warning."),
+          + " warning. Only the extension then keeps the schema of USE in foreachBatch."),
   QUERIES(
       STREAM,
       "A stream is found only through its own session or the default one. A stream that is not"

@@ -245,6 +245,11 @@ public final class Streams {
         () -> Scala.call(execution(stream), "trigger").getClass().getSimpleName());
   }
 
+  /** The session in which a stream runs its micro-batches. */
+  static SparkSession copyOfSession(StreamingQuery stream) throws ReflectiveOperationException {
+    return (SparkSession) Scala.field(execution(stream), "sparkSessionForStream");
+  }
+
   /** The query that {@code start()} returns only wraps the one that runs. */
   private static Object execution(StreamingQuery stream) throws ReflectiveOperationException {
     return Scala.has(stream, "streamingQuery") ? Scala.call(stream, "streamingQuery") : stream;
