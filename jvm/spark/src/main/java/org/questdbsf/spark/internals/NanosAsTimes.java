@@ -1,7 +1,6 @@
 package org.questdbsf.spark.internals;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.spark.sql.catalyst.expressions.AttributeReference;
@@ -14,6 +13,7 @@ import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StringType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -51,30 +51,43 @@ final class NanosAsTimes {
 
   /** Spark analyzes each subquery by itself, and each step of a DataFrame only once. */
   static LogicalPlan checked(LogicalPlan plan) {
-    if (plan.analyzed()) {
-      return plan;
-    }
-    Trees.children(plan).forEach(NanosAsTimes::checked);
-    for (Expression expression : Trees.expressions(plan)) {
-      if (expression.resolved() && Trees.exists(expression, NanosAsTimes::isNanos)) {
-        check(Trees.mapUp(expression, PlanRule::inlined), plan);
-      }
-    }
+    check(plan, new NanosColumns(plan), plan);
     return plan;
   }
 
-  private static void check(Expression part, LogicalPlan plan) {
-    List<Expression> arguments = Trees.children(part);
-    Optional<Expression> column =
-        arguments.stream().map(NanosAsTimes::uncast).filter(NanosAsTimes::isNanos).findFirst();
-    boolean compares = part instanceof BinaryComparison || part instanceof In;
-    if (column.isPresent()
-        && (TO_TIME.contains(part.getClass().getSimpleName())
-            || (part instanceof Cast && isTime(part.dataType()))
-            || (compares && arguments.stream().anyMatch(NanosAsTimes::isNotNanos)))) {
-      throw rejection(((AttributeReference) column.get()).name(), plan);
+  private static void check(LogicalPlan node, NanosColumns nanos, LogicalPlan plan) {
+    if (node.analyzed()) {
+      return;
     }
-    arguments.forEach(argument -> check(argument, plan));
+    Trees.children(node).forEach(child -> check(child, nanos, plan));
+    for (Expression expression : Trees.expressions(node)) {
+      if (expression.resolved()
+          && Trees.exists(expression, part -> isNanos(part) || needsTime(part))) {
+        check(Trees.mapUp(expression, PlanRule::inlined), nanos, plan);
+      }
+    }
+  }
+
+  private static void check(Expression part, NanosColumns nanos, LogicalPlan plan) {
+    List<Expression> arguments = Trees.children(part);
+    if (needsTime(part)) {
+      for (Expression argument : arguments) {
+        Expression value = uncast(argument);
+        String column = value.dataType() instanceof NumericType ? nanos.behind(value) : null;
+        if (column != null) {
+          throw rejection(column, plan);
+        }
+      }
+    }
+    arguments.forEach(argument -> check(argument, nanos, plan));
+  }
+
+  private static boolean needsTime(Expression part) {
+    if (part instanceof BinaryComparison || part instanceof In) {
+      return Trees.children(part).stream().anyMatch(NanosAsTimes::isNotNanos);
+    }
+    return TO_TIME.contains(part.getClass().getSimpleName())
+        || (part instanceof Cast && isTime(part.dataType()));
   }
 
   /** Whether it is a column that a read has given as nanoseconds. */
