@@ -152,14 +152,13 @@ def _in_own_session(story: Callable[[Scene], str]) -> Callable[[Scene], str]:
     return told
 
 
-_UTC, _DAY = r"set (ntz_zone)=(UTC)", "DATE '2026-01-05'"
+_UTC, _TYPE = r"set (ntz_zone)=(UTC)", r"set (column_types)='(.*?)'"
+_DAY = "DATE '2026-01-05'"
 _STORIES = {
     "a local time in UTC": _without_zone(NOON, _UTC, "12:00"),
     "a local time in the session's zone": _without_zone(NOON, r"(ntz_zone)=(\w+/\w+)", "17:00"),
-    "a date for a TIMESTAMP column": _without_zone(_DAY, _UTC, "00:00"),
-    "a date beside another zone": _without_zone(
-        _DAY, r"set (column_types)='(.*?)'", "00:00", ntz_zone="Asia/Tokyo"
-    ),
+    "a date for a TIMESTAMP column": _without_zone(_DAY, _TYPE, "00:00"),
+    "a date beside another zone": _without_zone(_DAY, _TYPE, "00:00", ntz_zone="Asia/Tokyo"),
     "a merge into a recorded zone": _merge_into_a_recorded_zone,
     "a repeated hour": _repeated_hour,
     "nanoseconds as a time": _nanoseconds,

@@ -145,7 +145,7 @@ def test_a_damaged_entry_is_named(spark, sql, save, server, table):
 def test_a_write_is_rejected_once_the_record_is_gone(sql, server):
     sql(f"CREATE TABLE @ AS SELECT {TIMES}")
     server.sql(f"DROP TABLE {RECORD}")
-    with pytest.raises(Exception, match=r"CONFIG_MISSING.*ntz_zone=UTC"):
+    with pytest.raises(Exception, match=r"CONFIG_MISSING.*column_types='due DATE'"):
         sql(f"INSERT INTO @ SELECT {TIMES}")
     assert sql("SELECT count(*) FROM @") == [(1,)]
 

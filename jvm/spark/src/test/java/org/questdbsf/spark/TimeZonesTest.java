@@ -92,17 +92,31 @@ class TimeZonesTest {
   void appendAndMergeNeedAZoneAndThenAgree() {
     create("TIMESTAMP");
     for (String time : List.of(NOON, DAY)) {
-      assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(time), "ntz_zone=UTC", "'ts'");
+      String fix = time.equals(DAY) ? "column_types='ts DATE'" : "ntz_zone=UTC";
+      assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(time), fix, "'ts'");
       assertRejected("MERGE INTO @ t USING (SELECT %s ts, 2 n)".formatted(time) + UPSERT, "CAST");
     }
     useCatalog(Map.of("ntz_zone", "Asia/Tokyo"));
-    assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(DAY), "column_types='ts TIMESTAMP'");
+    assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(DAY), "column_types='ts DATE'");
     useCatalog(Map.of("ntz_zone", "Asia/Tokyo", "column_types", "ts TIMESTAMP"));
     for (String time : List.of(NOON, DAY)) {
       sql("INSERT INTO @ VALUES (%s, 1)".formatted(time));
       sql("MERGE INTO @ t USING (SELECT %s ts, 2 n)".formatted(time) + UPSERT);
     }
     assertEquals(List.of("0 2", "3 2"), storedHours());
+  }
+
+  @Test
+  void datesThatAreStoredAsAdvisedEqualTheirDays() {
+    create("TIMESTAMP");
+    sql("SET spark.sql.catalog.q.column_types=ts DATE");
+    sql("INSERT INTO @ SELECT %s + int(id), 1 FROM range(3)".formatted(DAY));
+    sql("MERGE INTO @ t USING (SELECT %s ts, 2 n)".formatted(DAY) + UPSERT);
+    sql("UPDATE @ SET n = 3 WHERE ts = DATE '2026-01-06'");
+    sql("DELETE FROM @ WHERE ts = DATE '2026-01-07'");
+    assertEquals(List.of("2"), sql("SELECT n FROM @ WHERE ts = " + DAY));
+    sql("RESET spark.sql.catalog.q.column_types");
+    assertEquals(List.of("0 2", "0 3"), storedHours());
   }
 
   @Test
@@ -143,6 +157,11 @@ class TimeZonesTest {
             "SELECT to_timestamp(t) FROM (SELECT ts t FROM @)",
             "SELECT to_date(ts) FROM @",
             "SELECT (SELECT max(CAST(ts AS TIMESTAMP)) FROM @)",
+            "SELECT CAST(max(ts) AS TIMESTAMP) FROM @",
+            "SELECT n FROM @ GROUP BY n HAVING min(ts) >= '2026-01-01'",
+            "SELECT to_timestamp(t) FROM (SELECT max_by(ts, n) t FROM @)",
+            "WITH w AS (SELECT lag(ts) OVER (ORDER BY n) t FROM @) SELECT to_date(t) FROM w",
+            "SELECT 1 WHERE unix_timestamp() > (SELECT coalesce(max(ts), 0L) FROM @)",
             "DELETE FROM @ WHERE ts >= '2026-01-01'",
             "UPDATE @ SET n = 2 WHERE ts >= '2026-01-01'",
             "UPDATE @ SET ts = now()",
@@ -152,5 +171,10 @@ class TimeZonesTest {
     assertEquals(
         List.of("2026-01-05 07:00:00 1"),
         sql("SELECT string(timestamp_micros(ts div 1000)), n FROM @ WHERE ts > '17'"));
+    assertEquals(
+        List.of("2026 1969"),
+        sql(
+            "SELECT year(timestamp_micros(max(ts) div 1000)), year(timestamp(max_by(n, ts)))"
+                + " FROM @"));
   }
 }

@@ -43,18 +43,17 @@ public record LocalZones(SfOptions options, ZoneId session) {
   /** The whole sentences that follow {@link #problem}. */
   public String fix(String column, boolean isDate) {
     String inUtc =
-        options.isSet(SfOption.NTZ_ZONE)
-            ? "column_types='%s TIMESTAMP'".formatted(column)
-            : "ntz_zone=UTC";
-    return ("Choose the zone that the stored rows have. For %s, which appends have used by default,"
-            + " set %s on the write or the catalog. For %s, the session's zone, which MERGE and"
-            + " UPDATE have used, %sconvert the values with CAST(... AS TIMESTAMP). With the other"
-            + " zone, rows are stored beside the ones that they should replace.")
-        .formatted(
-            isDate ? "midnight in UTC" : "UTC",
-            inUtc,
-            session,
-            isDate ? "" : "set ntz_zone=%s, or ".formatted(session));
+        isDate // with ntz_zone, reads would return instants, which equal no date in this session
+            ? ("midnight in UTC, which appends have used by default, set column_types='%s DATE' on"
+                    + " the write and on each read of this table, or on the catalog while you use"
+                    + " this table. Reads then return dates")
+                .formatted(column)
+            : "UTC, which appends have used by default, set ntz_zone=UTC on the write or the"
+                + " catalog";
+    return ("Choose the zone that the stored rows have. For %s. For %s, the session's zone, which"
+            + " MERGE and UPDATE have used, %sconvert the values with CAST(... AS TIMESTAMP). With"
+            + " the other zone, rows are stored beside the ones that they should replace.")
+        .formatted(inUtc, session, isDate ? "" : "set ntz_zone=%s, or ".formatted(session));
   }
 
   /** Whether a table with these deduplication keys rejects a local time that occurs twice. */

@@ -78,6 +78,9 @@ final class TypeChoice {
               + (hasFraction(kind) ? "; " + toTime(field) : " with timestamp_unit"));
     }
     ColumnType requested = requested(ordinal, field);
+    if (kind == SparkType.DATE && requested != null && requested.type() == QwpType.DATE) {
+      requested = null; // the entry also serves reads, which then return the dates
+    }
     if (requested != null
         && requested.type() != QwpType.TIMESTAMP
         && requested.type() != QwpType.TIMESTAMP_NANOS) {
