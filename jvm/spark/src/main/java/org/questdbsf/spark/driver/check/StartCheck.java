@@ -2,31 +2,17 @@ package org.questdbsf.spark.driver.check;
 
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.admission.AdmissionDenied;
-import org.questdbsf.admission.NewTableCheck;
 import org.questdbsf.admission.OmittedColumns;
-import org.questdbsf.admission.SuspendedTables;
-import org.questdbsf.admission.TableCheck;
-import org.questdbsf.admission.TableCompatibility;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
-import org.questdbsf.check.ServerProbe;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -35,16 +21,11 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
-import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.Answer;
@@ -71,8 +52,6 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.plan.TextColumns;
 import org.questdbsf.spark.report.QueryLabel;
-import org.questdbsf.staged.recovery.SwapRecovery;
-import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.staged.request.Replaced;
 import org.slf4j.Logger;
 
@@ -91,29 +70,20 @@ public final class StartCheck {
   private final String queryId;
   @Nullable private final EnclosingBatch enclosing;
   private final List<Warning> warnings = new ArrayList<>();
+  private final TargetLookup target = new TargetLookup(warnings::add);
 
   @Nullable private Replaced replaced; // null for an append
   @Nullable private OmittedColumns omitted;
   private Runnable queryRules = () -> {};
   private SfOptions options;
   private SenderConfig config;
-  private ServerProbe probe;
-  @Nullable private Endpoint server; // the host that has answered
-  private String connectFailure;
-  private String tableState = WritePreview.UNKNOWN;
-  private String note = "no server was asked";
-  private TableDescription live;
-  private TableDescription admitted; // the table after any creation
-  private boolean postponed;
+  @Nullable private TableDescription live; // the table before any creation
   private boolean staged;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
   private RecordedColumns recorded;
   private DeadLetterDir letters;
   @Nullable private TableSpec spec; // unless the rows name the tables
-  private LaneSettings.Times times;
-  private TableState state;
-  private Long lookupBegan; // all checks share one lookup
 
   /**
    * Prepares the checks.
@@ -165,7 +135,7 @@ public final class StartCheck {
 
   private LaneSettings settings() {
     boolean mustStay =
-        server != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail");
+        target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail");
     return new LaneSettings(
         options,
         config,
@@ -175,7 +145,7 @@ public final class StartCheck {
         number,
         senderId(),
         mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
-        times,
+        target.times(),
         live == null ? List.of() : List.copyOf(live.dedupKeys()),
         null,
         recorded,
@@ -192,12 +162,12 @@ public final class StartCheck {
    */
   public WritePreview preview(boolean connects) throws InterruptedException {
     check(SparkRules.impliedBy(options), connects ? Reach.READ : Reach.NONE);
-    String ddl = tableState.equals(WritePreview.MISSING) ? spec.createDdl() : null;
+    String ddl = isMissing() ? spec.createDdl() : null;
     return new WritePreview(
         options,
         plan,
-        tableState,
-        note,
+        target.status(),
+        spec == null ? "rows name the tables" : target.note(),
         ddl,
         warnings.stream().filter(one -> !options.ignoredWarnings().hides(one.code())).toList());
   }
@@ -219,9 +189,9 @@ public final class StartCheck {
   public Setup createTable() throws InterruptedException {
     check(SparkRules.impliedBy(options), Reach.TABLE);
     return new Setup(
-        server == null || postponed ? note : null,
+        target.outage(),
         config.reconnectMaxDurationMillis(),
-        admitted == null ? List.of() : spec.additionsTo(admitted));
+        target.admitted() == null ? List.of() : spec.additionsTo(target.admitted()));
   }
 
   /**
@@ -234,10 +204,7 @@ public final class StartCheck {
 
   /** Within {@link #alsoCheck}: rejects upserts that do not fit the sink's aggregation. */
   public void checkGrouping(StreamPlan stream, @Nullable StreamingQuery query) {
-    List<String> keys =
-        options.isSet(SfOption.UPDATE_KEYS)
-            ? inFrame(options.list(SfOption.UPDATE_KEYS))
-            : tableKeys().orElse(List.of());
+    List<String> keys = keys().ofUpdates();
     stream
         .grouping()
         .or(() -> keys.isEmpty() || query == null ? Optional.empty() : Grouping.of(query))
@@ -253,7 +220,7 @@ public final class StartCheck {
 
   /** Within {@link #alsoCheck}: applies the {@link ForeachBatchRules}, on whichever thread. */
   public void checkForeachBatch(StreamingQuery stream, WritePlan write, StructType frame) {
-    var rules = new ForeachBatchRules(options, tableKeys(), enclosing != null, sparkConf());
+    var rules = new ForeachBatchRules(options, keys().ofTable(), enclosing != null, sparkConf());
     warnings.addAll(
         BatchResults.of(stream, write, frame)
             .map(results -> rules.ofResults(results, isMissing()))
@@ -262,7 +229,7 @@ public final class StartCheck {
 
   /** The table as the checks have last seen it, after any creation. */
   public Optional<TableDescription> table() {
-    return Optional.ofNullable(admitted == null ? live : admitted);
+    return Optional.ofNullable(target.admitted() == null ? live : target.admitted());
   }
 
   /** The columns of the rows, once the checks have planned them. */
@@ -277,38 +244,11 @@ public final class StartCheck {
 
   /** Whether the table was missing when the checks looked it up. */
   public boolean isMissing() {
-    return tableState.equals(WritePreview.MISSING);
+    return target.isMissing();
   }
 
-  /** The keys that the table has, must have or is created with; absent if they are unknown. */
-  private Optional<List<String>> tableKeys() {
-    boolean declared = options.isSet(SfOption.DEDUP_KEYS);
-    boolean creates = options.createsTable() && (!options.isSet(SfOption.TABLE) || isMissing());
-    if (live == null && !creates && !declared) {
-      return Optional.empty();
-    }
-    Collection<String> keys =
-        live == null || declared ? options.list(SfOption.DEDUP_KEYS) : live.dedupKeys();
-    Set<String> folded = keys.stream().map(Names::fold).collect(Collectors.toSet());
-    List<String> columns = // in the DataFrame's order and spelling, whoever has named them
-        Stream.of(schema.fieldNames()).filter(name -> folded.contains(Names.fold(name))).toList();
-    return Optional.of(keys.isEmpty() ? List.of() : inFrame(columns));
-  }
-
-  /** The timestamp, these keys and any table column, by their names in the DataFrame. */
-  private List<String> inFrame(List<String> keys) {
-    Map<String, String> paths = new HashMap<>();
-    flat.renamed().forEach((path, name) -> paths.put(Names.fold(name), path));
-    List<String> columns = Stream.of(schema.fieldNames()).map(Names::fold).toList();
-    return Stream.of(
-            options.text(SfOption.TIMESTAMP).stream().toList(),
-            keys,
-            options.text(SfOption.TABLE_COLUMN).stream().toList()) // keeps groups apart too
-        .flatMap(List::stream)
-        .filter(key -> columns.contains(Names.fold(key))) // not the table's name for its time
-        .map(key -> paths.getOrDefault(Names.fold(key), key))
-        .distinct()
-        .toList();
+  private FrameKeys keys() {
+    return new FrameKeys(options, flat, live, isMissing());
   }
 
   /** How each column fits a table, also after a check has failed. */
@@ -336,13 +276,15 @@ public final class StartCheck {
     boolean waitsForever = streaming || (enclosing != null && options.commitOn().onDisk());
     config = SenderSettings.of(options, waitsForever, senderId(), TaskSlots.lanes(options));
     if (reach != Reach.NONE) {
-      connect();
+      boolean waits = options.is(SfOption.INITIAL_CONNECT, "wait");
+      target.connect(config.connectSettings(), waits, number);
     }
     String table = options.text(SfOption.TABLE).orElse(null);
-    if (staged && server != null) {
-      recoverOverwrite(table);
+    if (staged && target.server() != null) {
+      target.recoverOverwrite(table);
     }
-    boolean answers = table != null && server != null && readTable(table);
+    boolean answers = table != null && target.server() != null && target.lookUp(table, staged);
+    live = target.live();
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
     options = SparkRules.withLinger(options, stream);
     List<String> keys = live == null ? null : live.dedupKeys();
@@ -356,10 +298,11 @@ public final class StartCheck {
     }
     requireKeysForVersions();
     fitToRecord();
-    collectWarnings();
+    StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailure().isPresent())
+        .ifPresent(warnings::add);
+    StartWarnings.ofUnits(options, plan).ifPresent(warnings::add);
     queryRules.run();
     if (table == null) {
-      note = "rows name the tables";
       SenderSettings.table(
           options, plan, "<table_column>", onMissing()); // validates the DDL options
       return;
@@ -367,25 +310,20 @@ public final class StartCheck {
     spec = SenderSettings.table(options, plan, table, onMissing());
     if (answers) {
       if (reach == Reach.CREATE && !staged) {
-        MarkerCheck.run(
-            options,
-            new SqlOverHttp(probe.bounded()),
-            server,
-            live,
-            tableState.equals(WritePreview.MISSING));
+        MarkerCheck.run(options, target.sql(), target.server(), live, isMissing());
       }
       admit(reach);
     }
     checkValues(reach);
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
-      warnOfMissingRows();
+      target.warnOfMissingRows();
     }
   }
 
   /** Gives a new table the rows' only timestamp column. */
   private void chooseTimestamp(@Nullable String table) {
     var own = new OwnTimestamps(options, plan, /* table= */ null);
-    boolean creates = tableState.equals(WritePreview.MISSING) && options.createsTable();
+    boolean creates = isMissing() && options.createsTable();
     if (creates && own.only().isPresent()) {
       options = options.with(SfOption.TIMESTAMP, own.only().get());
       plan = SchemaCheck.plan(options, schema, null);
@@ -399,7 +337,7 @@ public final class StartCheck {
 
   /** Rejects a write that would invent or erase values. Comes after the table's own checks. */
   private void checkValues(Reach reach) throws InterruptedException {
-    TableDescription table = live == null ? admitted : live;
+    TableDescription table = live == null ? target.admitted() : live;
     if (table == null) {
       return;
     }
@@ -410,7 +348,7 @@ public final class StartCheck {
     if (!plan.textColumns().isEmpty()) {
       throw TextColumns.rejection(plan.textColumns(), config.connectSettings());
     }
-    var stored = new StoredValues(new SqlOverHttp(probe.bounded()), server, table);
+    var stored = new StoredValues(target.sql(), target.server(), table);
     var rules = new ValueRules(stored, options, plan, schema);
     boolean mayReplaceAll = // a preview is not told the save mode
         reach == Reach.READ
@@ -443,40 +381,20 @@ public final class StartCheck {
     replaced = rows;
   }
 
-  /** Warns as a read does if the table lacks rows until a staged write restores them. */
-  private void warnOfMissingRows() throws InterruptedException {
-    try {
-      SqlOverHttp sql = new SqlOverHttp(probe.bounded());
-      warnings.addAll(UnfinishedRewrite.warningsAsOf(sql, server, live, lookupBegan));
-    } catch (SqlFailure | RuntimeException e) {
-      LOG.info(
-          "Cannot tell whether a write to table '{}' is unfinished: {}", live.name(), e.toString());
-    }
-  }
-
   /** Accepts any lookup of the table since this time, in clock nanoseconds. */
   public void asOf(long time) {
-    lookupBegan = time;
+    target.asOf(time);
   }
 
   /** Since when the checks have accepted a lookup of the table; null if they needed none. */
   @Nullable
   public Long lookupBegan() {
-    return lookupBegan;
+    return target.lookupBegan();
   }
 
   /** Makes these the checks of a staged write. */
   public void forStagedWrite() {
     staged = true;
-  }
-
-  /** Comes first, or the checks would create a table whose name an earlier overwrite left free. */
-  private void recoverOverwrite(String table) throws InterruptedException {
-    try {
-      SwapRecovery.recover(new SqlOverHttp(probe.bounded()), server, table);
-    } catch (SqlFailure e) {
-      LOG.debug("Cannot look for earlier overwrites; this one looks again when it begins.", e);
-    }
   }
 
   /** If the record cannot be read now, each lane asks for it again. */
@@ -487,10 +405,9 @@ public final class StartCheck {
       return;
     }
     try {
-      SqlOverHttp sql = new SqlOverHttp(probe.bounded());
-      var types = RecordedTypes.forWrite(sql, server, state);
+      var types = RecordedTypes.forWrite(target.sql(), target.server(), target.state());
       if (recorded.missingZone(plan, options, live, types).isPresent()) {
-        types = RecordedTypes.afterCreation(sql, server, live);
+        types = RecordedTypes.afterCreation(target.sql(), target.server(), live);
         Optional<SfException> missing = recorded.missingZone(plan, options, live, types);
         if (missing.isPresent()) {
           throw missing.get();
@@ -531,9 +448,7 @@ public final class StartCheck {
     boolean keyless =
         live != null
             ? live.dedupKeys().isEmpty()
-            : tableState.equals(WritePreview.MISSING)
-                && options.createsTable()
-                && !options.isSet(SfOption.DEDUP_KEYS);
+            : isMissing() && options.createsTable() && !options.isSet(SfOption.DEDUP_KEYS);
     if (keyless && options.isSet(SfOption.VERSION_COLUMN)) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
@@ -550,47 +465,15 @@ public final class StartCheck {
     return options.createsTable() ? OnMissingTable.CREATE : OnMissingTable.FAIL;
   }
 
-  private void collectWarnings() {
-    if (new OwnTimestamps(options, plan, live).fallBackToServer()) {
-      String cause =
-          connectFailure == null
-              ? "timestamp is not set, so"
-              : "timestamp is not set, and QuestDB is unreachable. Unless a column has the name of"
-                  + " the table's designated timestamp,";
-      warnings.add(
-          new Warning(
-              WarningCode.SERVER_TIMESTAMP_USED,
-              cause
-                  + " rows get the server's time, and a repeated append"
-                  + " duplicates them. Set timestamp to the column that holds each row's"
-                  + " timestamp. Only if the rows have no such column, confirm the server's time"
-                  + " with server_timestamp=on."));
-    }
-    ConversionRules rules = SenderSettings.rules(options);
-    List<String> unitless =
-        plan.numbersAsTimes().stream()
-            .filter(name -> rules.unitOf(name).equals(ConversionRules.UNSET))
-            .toList();
-    if (!unitless.isEmpty()) {
-      warnings.add(
-          new Warning(
-              WarningCode.TIMESTAMP_UNIT_GUESSED,
-              "Long columns are written as timestamps and interpreted as microseconds, because"
-                  + " timestamp_unit is not set: "
-                  + unitless
-                  + "."));
-    }
-  }
-
   private void log() {
     // The state logs a stream's outage, but learns of a staged write only after its wait.
-    if (connectFailure != null && (enclosing == null || staged)) {
+    if (connectFailure().isPresent() && (enclosing == null || staged)) {
       WarningLog.warn(
           LOG,
           WarningCode.SERVER_UNAVAILABLE,
           "No server was reached at the start: {}. The {} continues and {}. Try: questdb-sf check"
               + " {}",
-          connectFailure,
+          connectFailure().orElseThrow().describe(),
           streaming ? "stream" : "batch write",
           options.commitOn().onDisk()
               ? "its rows wait in " + options.get(SfOption.SF_DIR)
@@ -613,120 +496,36 @@ public final class StartCheck {
   /** After {@link #run}: the warnings that the write gives when it begins. */
   public List<Warning> warnings() {
     List<Warning> all = new ArrayList<>();
-    List<BuildInfo> jars = BuildInfo.seenBy(Thread.currentThread().getContextClassLoader());
-    if (jars.stream().map(BuildInfo::version).distinct().count() > 1) {
-      all.add(
-          new Warning(
-              WarningCode.JAR_VERSIONS_DIFFER,
-              ("Several versions of this sink are on the driver's class path: %s. The driver uses"
-                      + " the first; tasks fail on executors that load another. Keep only one.")
-                  .formatted(jars)));
-    }
+    StartWarnings.ofJars().ifPresent(all::add);
     all.addAll(options.ignoredWarnings().withoutEffect());
     all.addAll(warnings);
     return all;
   }
 
-  /** Finds the first host that accepts a connection, if any. */
-  private void connect() throws InterruptedException {
-    probe = new ServerProbe(config.connectSettings());
-    server = probe.reach().orElse(null);
-    if (server == null) {
-      ConnectRefusal.throwIfPermanent(
-          probe.failures(), options.is(SfOption.INITIAL_CONNECT, "wait"));
-      connectFailure = probe.failures().describe();
-    }
-    note = server == null ? connectFailure : server.toString();
-  }
-
   /** Why no server was reached, after {@link #run}; empty if one was. */
   public Optional<HostRound> connectFailure() {
-    if (connectFailure == null) {
-      return Optional.empty();
-    }
-    return Optional.of(probe.failures());
+    return target.connectFailure();
   }
 
-  private TableCheck tableCheck(TableSpec required) {
-    TableCheck check =
-        new TableCheck(new SqlOverHttp(probe.bounded()), new SuspendedTables(), () -> lookupBegan);
-    check.begin(number);
-    check.require(required);
-    return check;
-  }
-
-  /** Reads the live table without checking requirements. Returns whether the server answered. */
-  private boolean readTable(String table) throws InterruptedException {
-    if (lookupBegan == null) {
-      asOf(EngineContext.shared().clock().nanoTime());
-    }
-    UnfinishedRewrite.watch(new SqlOverHttp(probe.bounded()), server, table);
-    TableCheck check = tableCheck(TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build());
-    try {
-      check.admitAsOfRun(server, staged);
-    } catch (AdmissionDenied e) {
-      if (e.error().code() == ErrorCode.TABLE_MISSING) {
-        tableState = WritePreview.MISSING;
-        return true;
-      }
-      postpone(e);
-      return false;
-    }
-    state = check.known().get(table);
-    live = state.table();
-    if (live == null) {
-      note = server + " does not let this user run SQL";
-    } else {
-      tableState = WritePreview.EXISTS;
-    }
-    return true;
-  }
-
-  /** Checks the table against the plan, as each connection does before it sends rows. */
+  /** Checks the table against the plan. */
   private void admit(Reach reach) throws InterruptedException {
-    try {
-      if (reach == Reach.READ && tableState.equals(WritePreview.MISSING)) {
-        if (options.createsTable()) {
-          NewTableCheck.verify(server, spec);
-        }
-        return;
+    if (reach == Reach.READ && isMissing()) {
+      if (options.createsTable()) {
+        target.verifyNew(spec);
       }
-      if (!tableState.equals(WritePreview.MISSING)) {
-        TableCompatibility.verifyRows(server, spec, live);
-      }
-      OnMissingTable onMissing = reach == Reach.READ ? OnMissingTable.FAIL : onMissing();
-      TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));
-      check.leaveOmissions();
-      // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
-      boolean expires = live != null && live.ttl().isPresent();
-      check.admitAsOfRun(server, staged || expires && options.commitOn().onDisk());
-      admitted = check.facts(spec.table()).orElse(null);
-      long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
-      times =
-          new LaneSettings.Times(
-              check.retentionFloor(spec.table()).micros(nowMicros),
-              check.known().get(spec.table()).readOnly());
-    } catch (AdmissionDenied e) {
-      postpone(e);
+      return;
     }
+    OnMissingTable onMissing = reach == Reach.READ ? OnMissingTable.FAIL : onMissing();
+    // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
+    boolean expires = live != null && live.ttl().isPresent();
+    target.admit(
+        SenderSettings.table(options, plan, spec.table(), onMissing),
+        /* backfilled= */ staged || (expires && options.commitOn().onDisk()));
   }
 
   /** After {@link #run}: the omitted columns whose values a staged commit must keep, if any. */
   public Optional<OmittedColumns> omittedColumns() {
     return Optional.ofNullable(omitted).filter(columns -> !columns.isEmpty());
-  }
-
-  /** Throws a refusal that will last, and leaves any other to the lanes. */
-  private void postpone(AdmissionDenied denied) {
-    if (denied.terminal()) {
-      throw denied.error();
-    }
-    postponed = true;
-    tableState = WritePreview.UNKNOWN;
-    note = denied.getMessage();
-    warnings.add(
-        new Warning(
-            WarningCode.TABLE_NOT_CHECKED, note + " The check is repeated before rows are sent."));
   }
 
   /** The login that the checks have failed for; empty if they have failed for another reason. */
