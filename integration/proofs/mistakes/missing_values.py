@@ -43,7 +43,7 @@ CURES = (
         "a missing SHORT",
         ALL,
         MISMATCH,
-        [converts("Write these columns too", "v", "id")],
+        [converts("write these columns too", "v", "id")],
         stored={"v": IDS},
         table=["v SHORT"],
     ),

@@ -47,7 +47,8 @@ def _without_zone(value: str, pattern: str, stored: str, **given: str) -> Callab
         before = _session(scene, **given)
         message = error_of(lambda: before.sql(insert))
         advised = _options(pattern, message)
-        assert _options(pattern, error_of(lambda: before.sql(merge))) == advised
+        of_merge = error_of(lambda: before.sql(merge))
+        assert "select a stored row" in of_merge and not _options(pattern, of_merge), of_merge
         spark = _session(scene, **given, **advised)
         for statement in (insert, merge) * 2:
             spark.sql(statement)

@@ -24,19 +24,24 @@ final class DeclaredKeys {
     if (TableCompatibility.sameNames(wanted, table.dedupKeys())) {
       return Optional.empty();
     }
-    boolean hasNone = table.dedupKeys().isEmpty();
-    return Optional.of(
-        "it has %s, but dedup_keys declares %s. %s. To %s, remove dedup_keys"
+    String problem =
+        "it has %s, but dedup_keys declares %s. "
             .formatted(
-                hasNone
+                table.dedupKeys().isEmpty()
                     ? "no dedup keys"
                     : "the dedup keys " + String.join(", ", table.dedupKeys()),
-                String.join(", ", wanted),
-                folded(wanted.stream()).containsAll(folded(table.dedupKeys().stream()))
-                    ? "In QuestDB, run " + String.join(", and then ", changes(spec, table, wanted))
-                    : "Write to a new table, because the declared keys could merge rows of this"
-                        + " one",
-                hasNone ? "append without keys" : "upsert by the table's keys"));
+                String.join(", ", wanted));
+    // Other keys change what every writer replaces, so that step comes last.
+    String harmless =
+        table.dedupKeys().isEmpty()
+            ? "To append without keys, remove dedup_keys"
+            : "Write to a new table. If the table's keys tell the rows apart, remove dedup_keys";
+    if (!folded(wanted.stream()).containsAll(folded(table.dedupKeys().stream()))) {
+      return Optional.of(problem + harmless); // the declared keys could merge stored rows
+    }
+    return Optional.of(
+        "%s%s. To change the keys for all of the table's writers, in QuestDB run %s"
+            .formatted(problem, harmless, String.join(", and then ", changes(spec, table, wanted))));
   }
 
   /** The rows may have another name for the designated timestamp than the table has. */

@@ -98,8 +98,20 @@ public record OmittedColumns(TableDescription table, List<String> names) {
 
   /** What to do about an upsert that would erase values, in whole sentences. */
   public String adviceToKeep() {
-    return "To keep the values, write all columns, or use MERGE. To erase them, write explicit"
-        + " nulls, or set allow=COLUMNS_OMITTED.";
+    return ("To keep the values, write all columns%s, or use MERGE. To erase them, write explicit"
+            + " nulls, or set allow=COLUMNS_OMITTED.")
+        .formatted(whereToAdd());
+  }
+
+  /**
+   * Qualifies the advice to write more columns. A backfill may hash {@link KafkaKeys} from all of
+   * its columns, so with one more, a rerun would give each stored row other keys.
+   */
+  public String whereToAdd() {
+    return KafkaKeys.areAmong(table.dedupKeys())
+        ? " (add them after topic, partition and offset are derived, because keys that are hashed"
+            + " from more columns would duplicate stored rows)"
+        : "";
   }
 
   /** Logs one warning for all writes and lanes, if the rows may store wrong values. */

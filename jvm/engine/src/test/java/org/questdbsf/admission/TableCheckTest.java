@@ -300,7 +300,12 @@ class TableCheckTest extends WithTestServer {
     String addition = "ALTER TABLE \"declared\" ADD COLUMN IF NOT EXISTS \"b\" LONG";
     String keys = "ALTER TABLE \"declared\" DEDUP ENABLE UPSERT KEYS(\"at\", \"a\", \"b\")";
     TableSpec both = spec.dedupKeys(List.of("a", "b")).build();
-    assertNames(refusal(ErrorCode.TABLE_MISMATCH, both), "no dedup keys", addition, keys);
+    assertNames(
+        refusal(ErrorCode.TABLE_MISMATCH, both),
+        "no dedup keys",
+        "remove dedup_keys. To change the keys",
+        addition,
+        keys);
     run(addition);
     run(keys);
     new ServerTables(sql, List.of(endpoint)).awaitApplied("declared");

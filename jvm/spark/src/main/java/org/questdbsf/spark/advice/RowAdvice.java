@@ -44,7 +44,7 @@ public record RowAdvice(FlatSchema flat, ZoneId session) {
   private static String forNullTime(FrameColumn column) {
     return column.isInMessage()
         ? SAVE_SUCH_ROWS
-        : "%s To discard them instead, write %s. Rows that have no time of their own need a new table with server_timestamp=on."
+        : "%s To discard them instead, write %s. This table cannot hold rows without a timestamp. To store them with the server's time, write to another, new table with server_timestamp=on."
             .formatted(SAVE_SUCH_ROWS, column.withoutNulls());
   }
 }

@@ -29,6 +29,7 @@ import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 
@@ -319,7 +320,9 @@ final class WriteCompletion {
     if (times.size() == 1) {
       add(SfOption.TIMESTAMP, times.get(0), "to use this column as the designated timestamp");
     } else if (!times.isEmpty()) {
-      draft.note("set timestamp to the designated timestamp column, one of " + times + ".");
+      if (!refusal.detail().contains(OwnTimestamps.CHOOSE_ONE)) {
+        draft.note("set timestamp to the designated timestamp column, one of " + times + ".");
+      }
       draft.ask("timestamp", times.get(0));
     } else {
       boolean hasKeys =

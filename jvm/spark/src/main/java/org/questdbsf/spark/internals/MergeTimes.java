@@ -82,7 +82,7 @@ final class MergeTimes {
     }
     boolean isDate = value.dataType().equals(DataTypes.DateType);
     if (!zones.isChosen(column.name(), isDate)) {
-      throw rejections.of(zones.problem(column.name(), isDate), zones.fix(column.name(), isDate));
+      throw rejections.of(zones.problem(column.name(), isDate), zones.howToChoose(column.name()));
     }
     local.add(column.exprId());
     return zones.zone(isDate);

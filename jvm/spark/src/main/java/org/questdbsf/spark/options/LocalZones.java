@@ -40,7 +40,26 @@ public record LocalZones(SfOptions options, ZoneId session) {
         .formatted(column, isDate ? "dates" : "local times (TIMESTAMP_NTZ)");
   }
 
-  /** The whole sentences that follow {@link #problem}. */
+  /**
+   * The whole sentences that follow {@link #problem} in the error of a MERGE or an UPDATE. These
+   * once used another zone than appends, and either may have stored the rows. So no fix is safe to
+   * paste, and the advice is how to find out.
+   */
+  public String howToChoose(String column) {
+    return ("The zone must be that of the stored rows, or rows are stored beside the ones that they"
+            + " should replace. To find it, select a stored row in this session, and compare '%s'"
+            + " with the value that it was written from. If they are equal, as after a MERGE or an"
+            + " UPDATE, convert the new values to TIMESTAMP with CAST. If they differ by the offset"
+            + " of %s, as after an append, %s.")
+        .formatted(
+            column,
+            session,
+            options.isSet(SfOption.NTZ_ZONE)
+                ? "name the column as a TIMESTAMP in the catalog's column_types"
+                : "set the catalog's ntz_zone to UTC");
+  }
+
+  /** As {@link #howToChoose}, for a write. The first fix keeps the zone that it has used so far. */
   public String fix(String column, boolean isDate) {
     String inUtc =
         options.isSet(SfOption.NTZ_ZONE)

@@ -19,6 +19,8 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
  * @param table null if it is new, or if the rows name their tables
  */
 public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDescription table) {
+  /** The advice for rows with several timestamps. */
+  public static final String CHOOSE_ONE = "Set timestamp to one of them";
 
   /** Whether the rows get the server's time, although no option and no hidden column says so. */
   public boolean fallBackToServer() {
@@ -63,7 +65,7 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
       // The option would move the values to the designated timestamp, and leave their column null.
       fix = "Add a column '%s' with each row's timestamp".formatted(designated);
     } else {
-      fix = own.size() == 1 ? "Set timestamp=" + own.get(0).name() : "Set timestamp to one of them";
+      fix = own.size() == 1 ? "Set timestamp=" + own.get(0).name() : CHOOSE_ONE;
       fix += designated == null ? "" : ", or rename that column to '" + designated + "'";
     }
     return Optional.of(

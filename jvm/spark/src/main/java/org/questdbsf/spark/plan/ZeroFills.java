@@ -38,8 +38,8 @@ public final class ZeroFills {
         new SfException(
             ErrorCode.TABLE_MISMATCH,
             ("the rows lack the %s, which cannot hold a null, so they would get false or 0 there."
-                    + " Write these columns too. If a missing value means false or 0, set %s.")
-                .formatted(missing, settings)));
+                    + " If a missing value means that, set %s. Otherwise write these columns too%s.")
+                .formatted(missing, settings, missing.whereToAdd())));
   }
 
   /** Whether the options forbid that older rows get false or 0 in a new column of this type. */

@@ -60,7 +60,9 @@ record GroupingRules(SfOptions options, Grouping grouping, boolean isNewTable) {
                     : "dedup_keys",
                 inNewTable(),
                 Cures.TIMESTAMP_OF_GROUP),
-        "If the keys already identify each group, or to keep a history of the results");
+        changing.isEmpty()
+            ? "If the keys determine %s, as an ID does a name".formatted(missing)
+            : "If the keys already identify each group, or to keep a history of the results");
   }
 
   /** Rejects results of which some are held back, because an upsert never deletes a row. */
