@@ -176,6 +176,11 @@ public final class CatalogTable
   }
 
   @Override
+  public String catalog() {
+    return cached.catalog();
+  }
+
+  @Override
   public SfException corrected(
       SfException refusal, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
     boolean streaming = info.queryId().equals(Streams.current(session));

@@ -34,6 +34,9 @@ final class CatalogWrite
         SupportsStreamingUpdateAsAppend {
   /** Prepares the sink for a write. */
   interface Target {
+    /** The catalog's name in Spark. */
+    String catalog();
+
     SfWrite open(LogicalWriteInfo info, WritePlan plan, Replaced replaced, boolean streaming);
 
     /** Gives Spark a write, with what it must know about it before it plans the rows. */
@@ -120,6 +123,10 @@ final class CatalogWrite
 
   @Override
   public BatchWrite toBatch() {
+    return new SqlSettings(target.catalog(), this::startBatch);
+  }
+
+  private BatchWrite startBatch() {
     if (batch == null) {
       batch = SinkException.raised(() -> open(false));
     }

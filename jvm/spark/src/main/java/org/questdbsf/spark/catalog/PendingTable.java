@@ -264,6 +264,11 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   }
 
   @Override
+  public String catalog() {
+    return cached.catalog();
+  }
+
+  @Override
   public SfException corrected(
       SfException refusal, LogicalWriteInfo info, WritePlan plan, boolean replaces) {
     var correction =

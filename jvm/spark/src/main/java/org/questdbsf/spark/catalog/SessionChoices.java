@@ -17,7 +17,7 @@ import org.questdbsf.spark.options.SfOption;
 final class SessionChoices {
   static final SessionChoices NONE = new SessionChoices(null, "");
 
-  private static final Set<String> KEYS =
+  static final Set<String> KEYS =
       Stream.concat(
               Stream.of(ReadOption.NANOS.key()),
               Stream.of(
