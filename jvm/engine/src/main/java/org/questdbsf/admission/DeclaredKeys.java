@@ -39,9 +39,10 @@ final class DeclaredKeys {
     if (!folded(wanted.stream()).containsAll(folded(table.dedupKeys().stream()))) {
       return Optional.of(problem + harmless); // the declared keys could merge stored rows
     }
+    String statements = String.join(", and then ", changes(spec, table, wanted));
     return Optional.of(
         "%s%s. To change the keys for all of the table's writers, in QuestDB run %s"
-            .formatted(problem, harmless, String.join(", and then ", changes(spec, table, wanted))));
+            .formatted(problem, harmless, statements));
   }
 
   /** The rows may have another name for the designated timestamp than the table has. */

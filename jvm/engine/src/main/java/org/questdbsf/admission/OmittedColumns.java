@@ -14,8 +14,11 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -48,6 +51,10 @@ public record OmittedColumns(TableDescription table, List<String> names) {
 
   public OmittedColumns only(Predicate<String> columns) {
     return new OmittedColumns(table, names.stream().filter(columns).toList());
+  }
+
+  public OmittedColumns except(Collection<String> columns) {
+    return only(name -> !columns.contains(name));
   }
 
   public boolean isEmpty() {
@@ -84,6 +91,13 @@ public record OmittedColumns(TableDescription table, List<String> names) {
               .collect(Collectors.joining(" OR ")));
     }
     return conditions;
+  }
+
+  /** The time range of the rows that have a value in some of the columns. Blocking. */
+  public TimeSpan timesOfValues(StoredValues stored) throws SqlFailure, InterruptedException {
+    HeldValues held = new HeldValues();
+    held.learn(stored, names, Long.MIN_VALUE);
+    return names.stream().map(Names::fold).map(held::of).reduce(TimeSpan.NONE, TimeSpan::plus);
   }
 
   private String hasValue(String name) {

@@ -82,6 +82,7 @@ public final class TableCheck implements AdmissionCheck {
   private final DedupKeyRepair repair;
   private volatile Consumer<String> noticeListener = text -> {};
   private volatile boolean warnsOfOmissions = true;
+  private volatile List<String> checkedOmissions = List.of();
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -204,6 +205,11 @@ public final class TableCheck implements AdmissionCheck {
   /** Leaves {@link OmittedColumns} to a caller that checks or allows them. */
   public void leaveOmissions() {
     warnsOfOmissions = false;
+  }
+
+  /** As {@link #leaveOmissions()}, for some columns. */
+  public void leaveOmissions(List<String> columns) {
+    checkedOmissions = columns;
   }
 
   Receipts receipts() {
@@ -553,7 +559,7 @@ public final class TableCheck implements AdmissionCheck {
     }
     if (warnsOfOmissions && !spec.isPlain() && !spec.isReplay()) {
       List<String> written = spec.columns().stream().map(TableSpec.Column::name).toList();
-      OmittedColumns.of(found, written).warn(sql, endpoint, spec.rules());
+      OmittedColumns.of(found, written).except(checkedOmissions).warn(sql, endpoint, spec.rules());
     }
   }
 }

@@ -29,7 +29,8 @@ class PackagesTest {
       encode     internals options plan
       json       encode options plan
       ledger     deadletter report
-      lane       deadletter encode json options plan report
+      rowid      internals options plan report
+      lane       deadletter encode json options plan report rowid
       state      deadletter ledger options plan report
       advice     encode plan
       driver.check   deadletter internals options plan report
@@ -39,7 +40,6 @@ class PackagesTest {
       driver     deadletter driver.check driver.command driver.commit driver.watch internals internals.ui ledger options plan report state
       ui         driver internals internals.ui options report state
       correction driver driver.check internals options plan
-      rowid      internals options plan report
       write      advice correction deadletter driver driver.check driver.commit driver.watch encode internals json lane ledger options plan read report rowid state ui
       catalog    correction driver driver.check driver.commit internals options plan read report rowid state ui write
       repair     deadletter internals json ledger options plan report rowid

@@ -92,7 +92,8 @@ class TimeZonesTest {
   void appendAndMergeNeedAZoneAndThenAgree() {
     create("TIMESTAMP");
     for (String time : List.of(NOON, DAY)) {
-      assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(time), "ntz_zone=UTC", "'ts'");
+      String setting = "SET spark.sql.catalog.q.ntz_zone=UTC";
+      assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(time), setting, "'ts'");
       assertRejected("MERGE INTO @ t USING (SELECT %s ts, 2 n)".formatted(time) + UPSERT, "CAST");
     }
     useCatalog(Map.of("ntz_zone", "Asia/Tokyo"));

@@ -7,6 +7,7 @@ import static org.questdbsf.spark.TestSpark.SERVER;
 import static org.questdbsf.spark.TestSpark.SESSION;
 
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.spark.api.java.function.VoidFunction2;
 import org.apache.spark.sql.Dataset;
@@ -107,7 +108,9 @@ class ValueRulesTest {
   void sqlFollowsTheRulesAndMayStoreNumbersAsText() {
     create("VARCHAR", "'x'", KEYS);
     String row = "VALUES (timestamp_seconds(0), 1";
-    fails(() -> inCatalog("INSERT INTO @ (ts, id) " + row + ")"), "COLUMNS_OMITTED");
+    fails(
+        () -> inCatalog("INSERT INTO @ (ts, id) " + row + ")"),
+        "SET spark.sql.catalog.value_rules.allow=COLUMNS_OMITTED");
     fails(() -> inCatalog("ALTER TABLE @ ADD COLUMN paid BOOLEAN"), "nulls_boolean=zero");
     Dataset<Row> number = SESSION.sql("SELECT " + TS + ", 1L id, 2.5D v");
     fails(() -> number.writeTo("value_rules." + table).append(), "as text");
@@ -159,6 +162,32 @@ class ValueRulesTest {
   }
 
   @Test
+  void aStreamThatCannotEraseValuesRunsWithoutAWarning() throws Exception {
+    create("INT", "null", KEYS);
+    String log =
+        Logs.of(
+            () -> {
+              runStream(2);
+              sql("INSERT INTO @ VALUES (1, 3, 7)");
+              runStream(3);
+            });
+    assertFalse(log.contains("COLUMNS_OMITTED"), log);
+    assertEquals("[[4, 7]]", Arrays.deepToString(totals()));
+  }
+
+  private void runStream(long id) throws Exception {
+    feed(id);
+    StreamingQuery running = start(false);
+    running.processAllAvailable();
+    running.stop();
+  }
+
+  private Object[] totals() {
+    SERVER.awaitApplied(table);
+    return SERVER.query("SELECT count(), sum(v) FROM " + table).toArray();
+  }
+
+  @Test
   void aStreamWithRowIdsMayLackAColumn() throws Exception {
     sql(
         "CREATE TABLE @ (ts TIMESTAMP, id LONG, v INT, sf_row_id UUID) TIMESTAMP(ts)"
@@ -197,7 +226,12 @@ class ValueRulesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"BOOLEAN, 1 w, nulls_boolean=zero", "VARCHAR, 2.5D v, as text"})
+  @CsvSource({
+    "BOOLEAN, 1 w, nulls_boolean=zero",
+    "VARCHAR, 2.5D v, as text",
+    "INT, true w, the new column",
+    "TIMESTAMP, localtimestamp() v, ntz_zone=UTC"
+  })
   void aTaskChecksATableThatRowsName(String type, String column, String words) {
     create(type, "null", "");
     Map<String, String> options =
@@ -208,6 +242,48 @@ class ValueRulesTest {
             "dead_letter_dir", source);
     fails(() -> append("%s, 2L id, '%s' name, %s".formatted(TS, table, column), options), words);
     assertEquals("[[1]]", stored("id"));
+  }
+
+  private void route(Dataset<Row> rows, String... more) {
+    Map<String, String> options = new HashMap<>(Map.of("table_column", "name", "timestamp", "ts"));
+    for (int i = 0; i < more.length; i += 2) {
+      options.put(more[i], more[i + 1]);
+    }
+    save(rows.selectExpr("*", "'%s' name".formatted(table)), "append", options);
+  }
+
+  @Test
+  void tasksMayAddAFlagToAnEmptyTable() {
+    create("INT", "7", "");
+    sql("TRUNCATE TABLE @");
+    route(SESSION.range(0, 4, 1, 4).selectExpr(TS, "id", "true w"));
+    assertEquals("[[true], [true], [true], [true]]", stored("w"));
+  }
+
+  @Test
+  void aTaskRequiresTheKeysOfATableThatMessagesName() {
+    create("INT", "7", KEYS);
+    String[] json = {"json_column", "m", "json_schema", "id LONG, v INT"};
+    fails(() -> route(SESSION.sql("SELECT " + TS + ", '{\"v\": 1}' m"), json), "NULL_DEDUP_KEY");
+    route(SESSION.sql("SELECT " + TS + ", '{\"id\": null, \"v\": 2}' m"), json);
+    assertEquals("[[2, 9]]", Arrays.deepToString(totals()));
+  }
+
+  @Test
+  void aTaskChecksTheKafkaKeysOfATableThatRowsName() {
+    sql(
+        "CREATE TABLE @ (ts TIMESTAMP, v INT, topic SYMBOL, \"partition\" INT, \"offset\" LONG)"
+            + " TIMESTAMP(ts) PARTITION BY DAY WAL"
+            + " DEDUP UPSERT KEYS(ts, topic, \"partition\", \"offset\")");
+    sql("INSERT INTO @ VALUES (0, 7, 'a', 0, 0)");
+    Dataset<Row> read = SESSION.read().format("questdb-sf").option("addr", addr).load(table);
+    Dataset<Row> changed = read.selectExpr("ts", "v + 1 v", "topic", "partition", "offset");
+    fails(() -> route(changed), "KAFKA_KEYS_COPIED");
+    String nullKey = "SELECT %s, 1 v, string(NULL) topic, 0 partition, 0L offset".formatted(TS);
+    fails(() -> route(SESSION.sql(nullKey)), "NULL_DEDUP_KEY");
+    assertEquals("[[1, 7]]", Arrays.deepToString(totals()));
+    route(changed, "allow", "KAFKA_KEYS_COPIED");
+    assertEquals("[[1, 8]]", Arrays.deepToString(totals()));
   }
 
   @Test
@@ -231,7 +307,11 @@ class ValueRulesTest {
   @Test
   void aNewTableTakesTheOnlyTimestamp() {
     Map<String, String> creates = Map.of("create_table", "on");
-    fails(() -> append("now() a, now() b, 1L id", creates), "[a, b]");
+    String ofTwo =
+        assertThrows(Exception.class, () -> append("now() a, now() b, 1L id", creates))
+            .getMessage();
+    Errors.says(ofTwo, "[a, b]");
+    assertEquals(2, ofTwo.split("(?i)set timestamp").length, ofTwo);
     for (int run = 0; run < 2; run++) {
       append("timestamp_seconds(5) seen, current_date() day, 1L id", creates);
     }

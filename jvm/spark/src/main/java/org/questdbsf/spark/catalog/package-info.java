@@ -8,7 +8,7 @@
  * {@code Namesakes} rejects an ambiguous name, and {@code Schemas} knows which schemas exist.
  * {@code SparkCache} keeps Spark's cache up to date. {@code CatalogCorrection} adds the corrected
  * statement to a refusal. A {@code MergeRun} runs a MERGE or an UPDATE, whose rows go to a {@code
- * MergeSink}.
+ * MergeSink}. {@code SqlSettings} shows how SQL sets an advised option.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.catalog;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.TreeSet;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.DataTypes;
@@ -42,10 +43,13 @@ public final class MessageLetters {
    * all rows.
    */
   public ObjectNode layout(Part part) {
-    if (part == null) {
-      return layout;
-    }
     ObjectNode own = layout.objectNode().setAll(layout);
+    if (!rows.lateKeys().isEmpty()) { // so that a replay rejects the uncorrected message too
+      new TreeSet<>(rows.lateKeys()).forEach(own.putArray("keys")::add);
+    }
+    if (part == null) {
+      return own;
+    }
     part.positions.forEach(own.put("count", part.count).putArray("positions")::add);
     String keys = rows.keysDigest(part.positions);
     return keys == null ? own : own.put("keys_digest", keys);

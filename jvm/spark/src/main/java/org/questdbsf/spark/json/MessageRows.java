@@ -1,12 +1,17 @@
 package org.questdbsf.spark.json;
 
+import java.time.Instant;
 import java.time.ZoneId;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
@@ -58,6 +63,11 @@ public final class MessageRows {
   private boolean compared; // whether that has seen the last message
   private int idColumn = -1; // unless the rows of a message derive their ids from the first
   private UUID firstId;
+  private byte[] lastMessage;
+  private Set<String> lateKeys = Set.of();
+
+  /** By the keys that a task has found in a table, the parsers that require them. */
+  private final Map<Set<String>, MessageParser> keyedParsers = new HashMap<>();
 
   /**
    * Prepares the readers.
@@ -72,7 +82,7 @@ public final class MessageRows {
 
   /** Prepares the readers of a task, which also apply the rules for deduplication keys. */
   public MessageRows(FlatSchema flat, LaneSettings ofTask) {
-    this(flat, ofTask.options(), ofTask.recorded().session(), requiredKeys(ofTask));
+    this(flat, ofTask.options(), ofTask.recorded().session(), required(ofTask, ofTask.knownKeys()));
     settings = ofTask;
   }
 
@@ -93,20 +103,19 @@ public final class MessageRows {
       time = Names.fold(columns[slots[i]].name()).equals(timestamp) ? i : time;
     }
     this.rules = SenderSettings.rules(options);
-    this.parser =
-        new MessageParser(
-            layout,
-            slots,
-            columns.length,
-            rules,
-            new SparkValues(),
-            EngineContext.shared().clock().now());
+    this.parser = parser(layout);
+  }
+
+  private MessageParser parser(MessageLayout of) {
+    Instant now = EngineContext.shared().clock().now();
+    return new MessageParser(of, slots, columns.length, rules, new SparkValues(), now);
   }
 
   /** The designated timestamp has an error of its own. */
-  private static Set<String> requiredKeys(LaneSettings settings) {
+  private static Set<String> required(LaneSettings settings, Collection<String> given) {
     SfOptions options = settings.options();
-    Set<String> keys = new HashSet<>(settings.knownKeys());
+    Set<String> keys =
+        given.stream().map(Names::fold).collect(Collectors.toCollection(HashSet::new));
     options.text(SfOption.TIMESTAMP).map(Names::fold).ifPresent(keys::remove);
     return options.allowed().lifts(ErrorCode.NULL_DEDUP_KEY) ? Set.of() : keys;
   }
@@ -194,6 +203,8 @@ public final class MessageRows {
 
   /** As {@link #parse(InternalRow)}, with the row's message, which need not be copied again. */
   public int parse(InternalRow row, byte[] message) {
+    lastMessage = message;
+    lateKeys = Set.of();
     try {
       rows = parser.parse(message);
     } catch (SfException e) {
@@ -216,19 +227,8 @@ public final class MessageRows {
    */
   public InternalRow row(int position) {
     Object[] values = rows.get(position);
-    for (int i = 0; parser.mayHaveFaults() && i < slots.length; i++) {
-      if (values[slots[i]] instanceof FieldFault fault) {
-        String advice =
-            fault.code() == ErrorCode.NULL_DEDUP_KEY
-                ? ". To store such rows, of which those with equal timestamps replace each other,"
-                    + " set allow=NULL_DEDUP_KEY"
-                : "";
-        throw fault(
-            fault.code(),
-            columns[slots[i]].name(),
-            "field '" + fault.field() + "'",
-            fault.fault() + advice);
-      }
+    if (parser.mayHaveFaults()) {
+      throwFirstFault(values);
     }
     if (time >= 0 && values[slots[time]] == null) {
       String instead = Sighting.instead(parser.keysInsteadOf(time));
@@ -247,6 +247,56 @@ public final class MessageRows {
       values[idColumn] = UTF8String.fromString(MessageIds.ofRow(firstId, position));
     }
     return new GenericInternalRow(values);
+  }
+
+  private void throwFirstFault(Object[] values) {
+    for (int slot : slots) {
+      if (values[slot] instanceof FieldFault fault) {
+        String advice =
+            fault.code() == ErrorCode.NULL_DEDUP_KEY
+                ? ". To store such rows, of which those with equal timestamps replace each other,"
+                    + " set allow=NULL_DEDUP_KEY"
+                : "";
+        throw fault(
+            fault.code(),
+            columns[slot].name(),
+            "field '" + fault.field() + "'",
+            fault.fault() + advice);
+      }
+    }
+  }
+
+  /** Whether a field of a row of the last message is null or absent. */
+  public boolean hasNullField(int position) {
+    for (int slot : slots) {
+      if (rows.get(position)[slot] == null) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Applies keys that were not known when the task began. Only the message tells an absent field
+   * from a null, so it is parsed again if a key has no value.
+   *
+   * @throws RowFault NULL_DEDUP_KEY
+   */
+  public void requireKeys(int position, List<String> ofTable) {
+    Set<String> keys = required(settings, ofTable);
+    Object[] values = rows.get(position);
+    if (IntStream.of(slots)
+        .anyMatch(at -> values[at] == null && keys.contains(Names.fold(columns[at].name())))) {
+      MessageLayout keyed = layout.withKeys(keys);
+      lateKeys = keyed.keys();
+      MessageParser strict = keyedParsers.computeIfAbsent(lateKeys, any -> parser(keyed));
+      throwFirstFault(strict.parse(lastMessage).get(position));
+    }
+  }
+
+  /** The keys of {@link #requireKeys} that the last message was checked for. */
+  Set<String> lateKeys() {
+    return lateKeys;
   }
 
   private RowFault fault(String column, String place, String fault) {

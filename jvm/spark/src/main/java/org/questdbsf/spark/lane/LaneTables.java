@@ -25,14 +25,11 @@ import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TextColumns;
-import org.questdbsf.spark.plan.ZeroFills;
 
 /**
  * Decides how the tasks of one {@linkplain org.questdbsf.spark lane} encode their rows for each
@@ -147,6 +144,7 @@ final class LaneTables {
       lookups.beginRun();
     }
     usesTableColumn = !hasFixedTable(settings);
+    check.leaveOmissions(settings.guards().checkedColumns());
   }
 
   /** Keeps the table from being forgotten as idle. */
@@ -258,7 +256,8 @@ final class LaneTables {
   private TableState requireCompatible(
       String table, LaneSettings settings, @Nullable TableState state, boolean withPartitions)
       throws InterruptedException {
-    if (problems(table, settings, state).isEmpty() && wrongValues(settings, state).isEmpty()) {
+    LateRules rules = new LateRules(settings, check.known());
+    if (problems(table, settings, state).isEmpty() && !rules.suspects(state)) {
       return state;
     }
     TableState freshState = lookups.fetch(table, settings, /* bypassCache= */ true, withPartitions);
@@ -268,33 +267,14 @@ final class LaneTables {
           ErrorCode.TABLE_MISMATCH,
           "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
     }
-    Optional<SfException> wrong = wrongValues(settings, freshState);
-    if (wrong.isPresent()) {
-      throw wrong.get();
-    }
+    rules.checkTable(freshState);
     return freshState;
   }
 
-  /** Applies the driver's rules on values to a table that the driver has not seen. */
-  private static Optional<SfException> wrongValues(
-      LaneSettings settings, @Nullable TableState state) {
-    SfOptions options = settings.options();
-    if (state == null || TableLookups.driverSawTable(settings)) {
-      return Optional.empty();
-    }
-    Optional<SfException> ofTimes =
-        new OwnTimestamps(options, settings.plan(), state.table()).rejection();
-    if (state.table() == null) {
-      return ofTimes.filter(any -> options.createsTable());
-    }
-    // A task cannot tell whether the table has changed under a running stream, which must go on.
-    if (ofTimes.isPresent() || settings.isInStream()) {
-      return ofTimes;
-    }
-    List<TextColumn> texts = TextColumns.of(settings.plan(), state.table());
-    return texts.isEmpty()
-        ? ZeroFills.rejection(ZeroFills.ofNewRows(options, settings.plan(), state.table()))
-        : Optional.of(TextColumns.rejection(texts, settings.config().connectSettings()));
+  /** Throws if the rows of a block must not be published; see {@link LateRules#checkRows}. */
+  void checkRows(TableBlock block, LaneSettings settings) {
+    new LateRules(settings, check.known())
+        .checkRows(block, () -> likelyKeys(block.table(), settings));
   }
 
   private RowPlan fitPlan(String table, LaneSettings settings, @Nullable TableState state) {

@@ -232,6 +232,11 @@ public final class TaskRows {
     return lastBuffer == null ? Optional.empty() : lane.tables().keys(lastBuffer.block.table());
   }
 
+  /** As {@link #keysOfLastTable}, for a row that is yet to be added. May look its table up. */
+  public Optional<List<String>> keysFor(InternalRow row) throws InterruptedException {
+    return lane.tables().keys((onlyBuffer != null ? onlyBuffer : bufferFor(row)).block.table());
+  }
+
   /**
    * Adds a row. Call {@link #publishDue} afterwards.
    *
@@ -426,6 +431,7 @@ public final class TaskRows {
     if (rows == 0) {
       return;
     }
+    lane.tables().checkRows(buffer.block, settings);
     long bytes = buffer.block.encodedBytes();
     if (settings.staged() != null) { // a write through a staging table may have a size limit
       settings.staged().checkSize(publishedBytes + bytes);

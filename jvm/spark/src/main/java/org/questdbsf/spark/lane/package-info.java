@@ -7,7 +7,8 @@
  *   <li>A task borrows a {@link org.questdbsf.spark.lane.Lane} through {@code TaskLanes}, and
  *       writes through {@code TaskRows}. {@code LaneTables} has the lane's blocks, with the help of
  *       {@code TableLookups}, {@code CastOwners} and {@code DeclaredColumns}. {@code FrameRows}
- *       knows which rows are in which frame, and {@code TaskTextColumns} which became text.
+ *       knows which rows are in which frame, and {@code TaskTextColumns} which became text. {@code
+ *       LateRules} rejects what the driver could not check.
  *   <li>Pools: {@link org.questdbsf.spark.lane.LanePools} has all state of an executor. A {@code
  *       LanePool} lends the lanes that its {@code LaneOpener} opens, which connect within the
  *       {@code ConnectionBudgets} and buffer within the {@code SegmentBudgets}. {@code PoolUpkeep}

@@ -50,6 +50,7 @@ import org.questdbsf.staged.rows.Numbering;
  * @param recorded fits the plan to a table's recorded Spark types
  * @param letters null without {@code dead_letter_dir}
  * @param enclosing null outside {@code foreachBatch}
+ * @param guards the checks that the driver leaves to the tasks
  */
 public record LaneSettings(
     SfOptions options,
@@ -65,7 +66,8 @@ public record LaneSettings(
     Staged staged,
     RecordedColumns recorded,
     DeadLetterDir letters,
-    EnclosingBatch enclosing)
+    EnclosingBatch enclosing,
+    RowGuards guards)
     implements Serializable {
 
   /** The oldest time that a table's TTL keeps, and its read-only partitions. */
@@ -178,7 +180,15 @@ public record LaneSettings(
         staged,
         recorded,
         letters,
-        enclosing);
+        enclosing,
+        guards);
+  }
+
+  /** Returns these settings with other checks for the tasks. */
+  public LaneSettings with(RowGuards others) {
+    return new LaneSettings(
+        options, config, plan, streaming, queryId, run, senderId, onMissing, times, keys, staged,
+        recorded, letters, enclosing, others);
   }
 
   /** Whether the options ask for deduplication keys, which counts if a table is unknown. */
@@ -239,7 +249,8 @@ public record LaneSettings(
         new Staged(numbering, maxBytes, write.ttl().orElse(null), appends, comparesKeys),
         recorded,
         letters,
-        enclosing);
+        enclosing,
+        RowGuards.NONE);
   }
 
   /** Puts the user's table in place of a staging table in a name or a message. */

@@ -105,7 +105,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
 
   /**
    * The error for dates or local times that reads would show in another zone, if there are any.
-   * Only the driver may ask, because a task may see a new column before its entry.
+   * A table that another task or write has just created may not have its entries yet.
    */
   public Optional<SfException> missingZone(
       RowPlan plan, SfOptions options, TableDescription table, Map<String, RecordedType> record) {

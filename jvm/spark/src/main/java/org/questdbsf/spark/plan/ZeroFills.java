@@ -8,6 +8,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 
@@ -38,8 +39,25 @@ public final class ZeroFills {
         new SfException(
             ErrorCode.TABLE_MISMATCH,
             ("the rows lack the %s, which cannot hold a null, so they would get false or 0 there."
-                    + " If a missing value means that, set %s. Otherwise write these columns too%s.")
+                    + " If a missing value means that, set %s. Otherwise write these columns"
+                    + " too%s.")
                 .formatted(missing, settings, missing.whereToAdd())));
+  }
+
+  /** TABLE_MISMATCH if the rows add a column in which any stored row would get false or 0. */
+  public static Optional<SfException> ofNewColumns(
+      SfOptions options, RowPlan plan, TableDescription table) {
+    String ofFlag = options.isSet(SfOption.JSON_COLUMN) ? "declare the field as" : "cast it to";
+    return plan.columns().stream()
+        .filter(column -> table.columnType(column.name()).isEmpty())
+        .filter(column -> areForbidden(options, column.target().type()))
+        .findFirst()
+        .map(
+            column -> {
+              QwpType type = column.target().type();
+              String how = type == QwpType.BOOLEAN ? ofFlag : "change its entry in column_types to";
+              return rejection(table.name(), column.name(), type, how, "");
+            });
   }
 
   /** Whether the options forbid that older rows get false or 0 in a new column of this type. */

@@ -15,7 +15,7 @@
  * org.questdbsf.spark.plan.TextColumns} the columns that a table stores as text.
  *
  * <p>{@code ConversionAdvice} names the conversion for a refused column. {@code Moves} recognizes a
- * restart with another address or login.
+ * restart with another address or login. {@code RowGuards} has the checks that are left to tasks.
  *
  * <p>Must not depend on: anything that holds a connection, a file or a thread.
  */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -107,6 +108,15 @@ public final class OwnReads {
   public static boolean isAmong(
       List<QuestDbRead> reads, String table, Supplier<ConnectSettings> target) {
     return reads.stream().map(Read::of).anyMatch(read -> isOwn(read, table, target.get()));
+  }
+
+  /** The folded names that these reads name at an address of the target. Asks no server. */
+  public static Set<String> tablesAt(List<QuestDbRead> reads, Supplier<ConnectSettings> target) {
+    return reads.stream()
+        .map(Read::of)
+        .filter(read -> !Collections.disjoint(read.servers().endpoints(), target.get().endpoints()))
+        .flatMap(read -> read.source().tables().stream())
+        .collect(Collectors.toSet());
   }
 
   /** As {@link #isAmong}, for the queries and views whose text does not name the row IDs. */

@@ -1,8 +1,9 @@
 package org.questdbsf.spark.write;
 
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.questdbsf.admission.TableSpec;
-import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.KafkaKeys;
@@ -11,6 +12,7 @@ import org.questdbsf.spark.internals.ColumnOrigin;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
@@ -22,17 +24,21 @@ import org.questdbsf.spark.rowid.NullKafkaKeys;
 final class CopiedIds {
   private CopiedIds() {}
 
-  /** Call it at the start of an append or a stream. */
-  static void check(WriteRequest request, LaneSettings settings) {
+  /**
+   * Call it at the start of an append or a stream. Returns the settings with what the tasks must
+   * check, if the table's keys are not known yet.
+   */
+  static LaneSettings check(WriteRequest request, LaneSettings settings) {
     String table = request.options().text(SfOption.TABLE).orElse(null);
-    if (table == null) {
-      return; // the rows name their tables, which need not be the one that was read
+    if (table == null || (settings.times() == null && !NullKafkaKeys.areKeys(settings))) {
+      return settings.with(settings.guards().withKeySources(keySources(request)));
     }
     if (NullKafkaKeys.areKeys(settings)) {
       checkKafkaKeys(request, table);
     } else if (NullIds.position(request.schema()) >= 0 && NullIds.isAmong(settings.keys())) {
       checkRowIds(request, settings, table);
     }
+    return settings;
   }
 
   /**
@@ -40,19 +46,28 @@ final class CopiedIds {
    * because Kafka is such an origin.
    */
   private static void checkKafkaKeys(WriteRequest request, String table) {
-    if (!request.options().allowed().lifts(ErrorCode.KAFKA_KEYS_COPIED)
+    if (!mayCopyKeys(request)
         && KafkaKeys.COLUMNS.stream()
             .map(request.plan().origins())
             .allMatch(origin -> OwnReads.isAmong(origin.reads(), table, target(request)))) {
-      throw Allowed.rejection(
-          ErrorCode.KAFKA_KEYS_COPIED,
-          ("The columns topic, partition and offset were read from %s, so each row would replace"
-                  + " the stored row with its timestamp and keys. To correct the stored rows, use"
-                  + " UPDATE or MERGE instead. Only if the stored rows must stay beside the new"
-                  + " ones, %s.")
-              .formatted(request.options().target(), KafkaKeys.RECIPE),
-          "To correct them by this append");
+      throw RowGuards.copiedKeys(table);
     }
+  }
+
+  /** The tables that all three keys are read from. Asks no server, which may be unavailable. */
+  private static Set<String> keySources(WriteRequest request) {
+    if (mayCopyKeys(request)) {
+      return Set.of();
+    }
+    return KafkaKeys.COLUMNS.stream()
+        .map(request.plan().origins())
+        .map(origin -> OwnReads.tablesAt(origin.reads(), target(request)))
+        .reduce((some, more) -> some.stream().filter(more::contains).collect(Collectors.toSet()))
+        .orElseThrow();
+  }
+
+  private static boolean mayCopyKeys(WriteRequest request) {
+    return request.options().allowed().lifts(ErrorCode.KAFKA_KEYS_COPIED);
   }
 
   /** A read of the table itself returns IDs only to a user who selects them. */

@@ -179,6 +179,11 @@ final class LaneWriter {
     return rows == null ? List.of() : rows.keysOfLastTable().orElse(List.of());
   }
 
+  /** The deduplication keys of a row's table; empty if they are unknown. Needs a lane. */
+  List<String> keysFor(InternalRow row) throws InterruptedException {
+    return rows.keysFor(row).orElse(List.of());
+  }
+
   long written() {
     return written;
   }

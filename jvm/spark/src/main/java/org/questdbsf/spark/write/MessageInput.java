@@ -109,7 +109,11 @@ final class MessageInput implements RowInput {
     InternalRow row;
     try {
       output.ensureLane(); // first, so that a bad row does not hide the error of a lane
-      row = withId.apply(messages.row(index));
+      row = messages.row(index);
+      if (task.settings().times() == null && messages.hasNullField(index)) {
+        messages.requireKeys(index, output.keysFor(row)); // the driver has not seen the table
+      }
+      row = withId.apply(row);
     } catch (SfException e) {
       return output.faultOrThrow(e);
     }

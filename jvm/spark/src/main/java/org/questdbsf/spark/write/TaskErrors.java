@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import javax.annotation.Nullable;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.lane.TaskRows;
@@ -38,6 +39,7 @@ final class TaskErrors {
     }
     if (isAboutData(e)
         || e.code() == ErrorCode.TABLE_MISMATCH
+        || Allowed.RULES.contains(e.code())
         || e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
       return brief(e.code(), sentence(e.detail()) + where);
     }

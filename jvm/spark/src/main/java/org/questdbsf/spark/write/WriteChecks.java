@@ -9,6 +9,7 @@ import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.ui.QuestDbTab;
 import org.questdbsf.staged.ending.TargetState;
@@ -38,7 +39,8 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
             .open()) {
       Checked checked = fallback.run(check, number);
       if (!request.overwrites() && staging.run() == null) {
-        CopiedIds.check(request, checked.settings());
+        LaneSettings settings = CopiedIds.check(request, checked.settings());
+        checked = new Checked(settings, checked.warnings(), checked.omitted());
       }
       if (context.isLocal()) {
         LanePools.shared().prepareDisk(request.options());

@@ -50,6 +50,9 @@ final class WriteStaging {
     if (staged == null) {
       if (first.settings().times() == null) { // the checks have not seen the table
         checked = checkWithServer(first.settings());
+        if (!request.overwrites()) {
+          CopiedIds.check(request, checked.settings());
+        }
       }
       prepare(checked.settings());
     }

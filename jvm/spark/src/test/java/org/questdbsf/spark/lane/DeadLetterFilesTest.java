@@ -31,6 +31,7 @@ import org.questdbsf.spark.deadletter.Origin;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RecordedColumns;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.report.TaskRef;
@@ -95,7 +96,8 @@ class DeadLetterFilesTest {
         null,
         new RecordedColumns(ZoneOffset.UTC, null),
         new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")),
-        null);
+        null,
+        RowGuards.NONE);
   }
 
   private static void assertOwnersOnly(Path dir) throws Exception {

@@ -35,7 +35,8 @@ public final class Planned {
         null,
         new RecordedColumns(ZoneOffset.UTC, null),
         null,
-        null);
+        null,
+        RowGuards.NONE);
   }
 
   /** A stream's first run; see {@link #run}. */

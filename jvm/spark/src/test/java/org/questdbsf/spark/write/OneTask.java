@@ -26,6 +26,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RecordedColumns;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.plan.SchemaCheck;
 
 /**
@@ -99,7 +100,8 @@ public final class OneTask {
         checked.staged(),
         new RecordedColumns(ZONE, null),
         letters,
-        checked.enclosing());
+        checked.enclosing(),
+        RowGuards.NONE);
   }
 
   public LaneSettings settings() {

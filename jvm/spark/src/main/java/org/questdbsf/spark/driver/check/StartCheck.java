@@ -46,6 +46,7 @@ import org.questdbsf.spark.plan.ImpliedOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.RecordedColumns;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
@@ -74,6 +75,7 @@ public final class StartCheck {
 
   @Nullable private Replaced replaced; // null for an append
   @Nullable private OmittedColumns omitted;
+  private RowGuards guards = RowGuards.NONE;
   private Runnable queryRules = () -> {};
   private SfOptions options;
   private SenderConfig config;
@@ -150,7 +152,8 @@ public final class StartCheck {
         null,
         recorded,
         letters,
-        enclosing);
+        enclosing,
+        guards);
   }
 
   /**
@@ -365,7 +368,7 @@ public final class StartCheck {
     }
     if (streaming) {
       EnclosingBatch first = MicroBatches.enclosingBatch();
-      rules.checkStream(/* resumes= */ first != null && first.number() > 0);
+      guards = rules.checkStream(/* resumes= */ first != null && first.number() > 0);
       return;
     }
     omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);

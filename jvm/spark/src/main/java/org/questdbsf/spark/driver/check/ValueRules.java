@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.OmittedColumns;
@@ -12,16 +13,17 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.EnclosingBatch;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.plan.RowPlan;
-import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.ZeroFills;
 import org.slf4j.Logger;
@@ -32,11 +34,11 @@ import org.slf4j.Logger;
  *
  * <p>Whether an upsert erases a value depends on its keys, which only its tasks see. So if an
  * omitted column has values, an append is staged, and its commit compares the keys. A stream cannot
- * be staged, and fails at its start.
+ * be staged, so a new one fails at its start.
  *
  * <p>A column that is added while a stream runs must not stop it. Each write in {@code
- * foreachBatch} is checked, so the later ones take the verdict of the first. A restart passes while
- * nothing is stored in such a column.
+ * foreachBatch} is checked, so the later ones take the verdict of the first. A restarted stream
+ * runs until it has a row within the time range of such a column's values.
  *
  * @param schema the one that the plan was made of
  */
@@ -44,28 +46,25 @@ record ValueRules(StoredValues stored, SfOptions options, RowPlan plan, StructTy
   private static final Logger LOG = EscapingLogger.of(ValueRules.class);
   private static final int MAX_WRITERS = 4096;
 
-  /** For each write in a {@code foreachBatch}, the columns whose values its commits must keep. */
-  private static final PerContext<Map<Writer, List<String>>> VERDICTS =
+  /** For each write in a {@code foreachBatch}, what its first check has found. */
+  private static final PerContext<Map<Writer, Verdict>> VERDICTS =
       PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(MAX_WRITERS)));
 
   private record Writer(String run, String table, List<String> columns, boolean upserts) {}
 
+  /**
+   * Sorts the omitted columns.
+   *
+   * @param kept those whose values the commits must keep
+   * @param checked those that need no warning
+   */
+  private record Verdict(List<String> kept, List<String> checked) {}
+
   /** Rejects a new BOOLEAN, BYTE or SHORT column if the table has rows. */
   void checkNewColumns() throws InterruptedException {
-    Optional<ColumnPlan> added =
-        plan.columns().stream()
-            .filter(column -> table().columnType(column.name()).isEmpty())
-            .filter(column -> ZeroFills.areForbidden(options, column.target().type()))
-            .findFirst();
-    if (added.isPresent() && stored.mayHaveRows()) {
-      QwpType type = added.get().target().type();
-      String how = options.isSet(SfOption.JSON_COLUMN) ? "declare the field as" : "cast it to";
-      throw ZeroFills.rejection(
-          table().name(),
-          added.get().name(),
-          type,
-          type == QwpType.BOOLEAN ? how : "change its entry in column_types to",
-          "");
+    Optional<SfException> rejection = ZeroFills.ofNewColumns(options, plan, table());
+    if (rejection.isPresent() && stored.mayHaveRows()) {
+      throw rejection.get();
     }
   }
 
@@ -74,12 +73,34 @@ record ValueRules(StoredValues stored, SfOptions options, RowPlan plan, StructTy
    *
    * @param resumes whether the stream may have run before they were added
    */
-  void checkStream(boolean resumes) throws InterruptedException {
+  RowGuards checkStream(boolean resumes) throws InterruptedException {
     checkZeros(resumes);
-    if (mayErase() && omitted().streamsUpsert()) {
-      rejectIfAnyValue("A stream");
+    Answer hasValues = mayErase() && omitted().streamsUpsert() ? hasErasableValues() : Answer.NO;
+    RowGuards.Values values = null;
+    if (hasValues == Answer.YES) {
+      values = guardOfRestart(resumes).orElseThrow(() -> erasure("A stream"));
     }
-    warn();
+    List<String> checked = hasValues == Answer.UNKNOWN ? List.of() : withoutZeroFills();
+    warnOfOthers(checked);
+    return new RowGuards(checked, values, Set.of());
+  }
+
+  /** Empty for a new stream, and if the server does not tell where the values are. */
+  private Optional<RowGuards.Values> guardOfRestart(boolean resumes) throws InterruptedException {
+    try {
+      TimeSpan times = resumes ? omitted().timesOfValues(stored) : TimeSpan.NONE;
+      if (times.isEmpty() || times.oldestMicros() == Long.MIN_VALUE) {
+        return Optional.empty();
+      }
+      String rejection =
+          ("the rows lack the %s, where values are stored from %s to %s. A row of the stream is in"
+                  + " that range, and would erase them if it has a stored row's keys. %s")
+              .formatted(omitted(), times.oldest(), times.newest(), omitted().adviceToKeep());
+      return Optional.of(new RowGuards.Values(times, rejection));
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot look for the range of values in table '{}'.", table().name(), e);
+      return Optional.empty();
+    }
   }
 
   /**
@@ -101,17 +122,18 @@ record ValueRules(StoredValues stored, SfOptions options, RowPlan plan, StructTy
             stored.host() + table().identity(),
             List.of(schema.fieldNames()),
             upserts);
-    Map<Writer, List<String>> verdicts = VERDICTS.in(EngineContext.shared());
-    List<String> kept = verdicts.get(writer);
-    if (kept == null) {
+    Map<Writer, Verdict> verdicts = VERDICTS.in(EngineContext.shared());
+    Verdict verdict = verdicts.get(writer);
+    if (verdict == null) {
       checkZeros(batch.number() > 0);
-      kept = (upserts && mayErase() && omitted().streamsUpsert() ? toKeep() : none()).names();
-      verdicts.put(writer, kept);
+      boolean erases = upserts && mayErase() && omitted().streamsUpsert();
+      verdict = new Verdict((erases ? toKeep() : none()).names(), withoutZeroFills());
+      verdicts.put(writer, verdict);
     }
-    if (upserts && !kept.containsAll(omitted().names())) {
-      warn();
+    if (upserts) {
+      warnOfOthers(verdict.checked());
     }
-    return omitted().only(kept::contains);
+    return omitted().only(verdict.kept()::contains);
   }
 
   private TableDescription table() {
@@ -139,15 +161,19 @@ record ValueRules(StoredValues stored, SfOptions options, RowPlan plan, StructTy
   void checkZeros(boolean resumes) throws InterruptedException {
     OmittedColumns missing = ZeroFills.ofNewRows(options, plan, table());
     Optional<SfException> rejection = ZeroFills.rejection(missing);
-    if (rejection.isPresent() && (!resumes || isKnownToHaveValues(missing))) {
+    if (rejection.isPresent() && (!resumes || hasValues(missing) == Answer.YES)) {
       throw rejection.get();
     }
   }
 
   private OmittedColumns toKeep() throws InterruptedException {
     if (options.isSet(SfOption.SF_DIR) || options.isSet(SfOption.LINGER_MILLIS)) {
-      rejectIfAnyValue("A write with sf_dir or linger_millis"); // its rows may outlast the job
-      warn();
+      Answer hasValues = hasErasableValues();
+      if (hasValues == Answer.YES) {
+        throw erasure("A write with sf_dir or linger_millis"); // its rows may outlast the job
+      } else if (hasValues == Answer.UNKNOWN) {
+        warnOfOthers(List.of());
+      }
       return none();
     }
     try {
@@ -156,38 +182,49 @@ record ValueRules(StoredValues stored, SfOptions options, RowPlan plan, StructTy
     } catch (SqlFailure e) {
       LOG.debug("Cannot look for values in table '{}'.", table().name(), e);
       if (e.isNoSql()) { // a user who may not read the table cannot compare its keys either
-        warn();
+        warnOfOthers(List.of());
         return none();
       }
       return omitted();
     }
   }
 
-  private void rejectIfAnyValue(String subject) throws InterruptedException {
-    OmittedColumns omitted = omitted();
-    if (isKnownToHaveValues(omitted) && !stored.skipsRepeatedKeys()) {
-      throw new SfException(
-          ErrorCode.COLUMNS_OMITTED,
-          ("the rows lack the %s, where values are stored. %s may replace any row that has its"
-                  + " deduplication keys, which would erase them. %s")
-              .formatted(omitted, subject, omitted.adviceToKeep()));
-    }
+  private SfException erasure(String subject) {
+    return new SfException(
+        ErrorCode.COLUMNS_OMITTED,
+        ("the rows lack the %s, where values are stored. %s may replace any row that has its"
+                + " deduplication keys, which would erase them. %s")
+            .formatted(omitted(), subject, omitted().adviceToKeep()));
+  }
+
+  private Answer hasErasableValues() throws InterruptedException {
+    Answer found = hasValues(omitted());
+    return found == Answer.YES && stored.skipsRepeatedKeys() ? Answer.NO : found;
   }
 
   /** A failed query must not stop a stream, which is made to outlast outages. */
-  private boolean isKnownToHaveValues(OmittedColumns columns) throws InterruptedException {
+  private Answer hasValues(OmittedColumns columns) throws InterruptedException {
     try {
-      stored.awaitApplied();
-      return stored.anyRow(columns.valueConditions());
+      boolean isCurrent = stored.awaitApplied();
+      if (stored.anyRow(columns.valueConditions())) {
+        return Answer.YES;
+      }
+      return isCurrent ? Answer.NO : Answer.UNKNOWN;
     } catch (SqlFailure e) {
       LOG.debug("Cannot look for values in table '{}'.", table().name(), e);
-      return false;
+      return Answer.UNKNOWN;
     }
   }
 
-  private void warn() {
+  /** The omitted columns in which new rows get a null, or a zero that the options allow. */
+  private List<String> withoutZeroFills() {
+    List<String> zeros = omitted().zeroFilled(SenderSettings.rules(options)).names();
+    return omitted().except(zeros).names();
+  }
+
+  private void warnOfOthers(List<String> checked) {
     if (!isAllowed()) {
-      omitted().warn(stored.sql(), stored.host(), SenderSettings.rules(options));
+      omitted().except(checked).warn(stored.sql(), stored.host(), SenderSettings.rules(options));
     }
   }
 }

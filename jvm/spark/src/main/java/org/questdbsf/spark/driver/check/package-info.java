@@ -7,9 +7,9 @@
  * {@code RowIdClaims} keeps the row ids of its writes apart. {@code GroupingRules} compares the
  * keys with a stream's aggregation, and {@code WrittenColumns} notices a lost column.
  *
- * <p>{@code TargetLookup} makes the requests that look the table up and create it. {@code FrameKeys}
- * names its keys, and {@code StartWarnings} words warnings. {@code ValueRules} rejects columns that
- * would invent or erase values.
+ * <p>{@code TargetLookup} makes the requests that look the table up and create it. {@code
+ * FrameKeys} names its keys, and {@code StartWarnings} words warnings. {@code ValueRules} rejects
+ * columns that would invent or erase values.
  *
  * <p>Must not depend on: {@code spark.driver}.
  */
