@@ -6,6 +6,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
@@ -51,21 +52,22 @@ final class SqlSettings implements BatchWrite {
     }
     SfException error = ofSink.error();
     Matcher advice = ADVICE.matcher(error.detail());
-    if (!advice.find() || !(PlanLookup.isInsertInSql() || PlanLookup.isSql() == Answer.YES)) {
+    boolean endsInStatement = error.detail().contains(" run: ");
+    if (endsInStatement || !advice.find() || !isInSql()) {
       return thrown;
     }
+    Stream<MatchResult> settings = SETTING.matcher(advice.group()).results();
+    String statements = settings.map(this::statement).collect(Collectors.joining("; "));
     String text =
         "%s In SQL, such an option applies to all tables until you RESET it, and is set with: %s"
-            .formatted(
-                error.detail(),
-                SETTING
-                    .matcher(advice.group())
-                    .results()
-                    .map(this::statement)
-                    .collect(Collectors.joining("; ")));
+            .formatted(error.detail(), statements);
     SfException longer = new SfException(error.code(), text, error.getCause());
     longer.setStackTrace(error.getStackTrace());
-    return SinkException.of(longer);
+    return longer.detail().endsWith(statements) ? SinkException.of(longer) : thrown; // or cut
+  }
+
+  private static boolean isInSql() {
+    return PlanLookup.isInsertInSql() || PlanLookup.isSql() == Answer.YES;
   }
 
   private String statement(MatchResult setting) {
