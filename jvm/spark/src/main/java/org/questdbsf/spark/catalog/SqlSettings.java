@@ -58,9 +58,11 @@ final class SqlSettings implements BatchWrite {
     }
     Stream<MatchResult> settings = SETTING.matcher(advice.group()).results();
     String statements = settings.map(this::statement).collect(Collectors.joining("; "));
+    // An error that CREATE TABLE AS can also get has a statement without the catalog's name.
+    String problem = error.detail().replaceFirst(" In SQL, first run SET .*", "");
     String text =
         "%s In SQL, such an option applies to all tables until you RESET it, and is set with: %s"
-            .formatted(error.detail(), statements);
+            .formatted(problem, statements);
     SfException longer = new SfException(error.code(), text, error.getCause());
     longer.setStackTrace(error.getStackTrace());
     return longer.detail().endsWith(statements) ? SinkException.of(longer) : thrown; // or cut

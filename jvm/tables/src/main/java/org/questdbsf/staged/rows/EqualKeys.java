@@ -105,7 +105,8 @@ public record EqualKeys(String version, boolean keepsIdentical) {
                     table.dedupKeys(),
                     version == null ? "" : " and the same '%s'".formatted(version)))
         .advising(
-            "%s To keep the last row that a task sends, set allow=%s."
+            ("%s To keep the last row that a task sends, set allow=%s. In SQL, first run"
+                    + " SET spark.sql.catalog.NAME.allow=%2$s, with your catalog's name.")
                 .formatted(advice(table), ErrorCode.ROWS_MERGED));
   }
 
