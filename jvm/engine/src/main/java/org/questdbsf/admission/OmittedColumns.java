@@ -14,8 +14,11 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -48,6 +51,10 @@ public record OmittedColumns(TableDescription table, List<String> names) {
 
   public OmittedColumns only(Predicate<String> columns) {
     return new OmittedColumns(table, names.stream().filter(columns).toList());
+  }
+
+  public OmittedColumns except(Collection<String> columns) {
+    return only(name -> !columns.contains(name));
   }
 
   public boolean isEmpty() {
@@ -86,6 +93,13 @@ public record OmittedColumns(TableDescription table, List<String> names) {
     return conditions;
   }
 
+  /** The time range of the rows that have a value in some of the columns. Blocking. */
+  public TimeSpan timesOfValues(StoredValues stored) throws SqlFailure, InterruptedException {
+    HeldValues held = new HeldValues();
+    held.learn(stored, names, Long.MIN_VALUE);
+    return names.stream().map(Names::fold).map(held::of).reduce(TimeSpan.NONE, TimeSpan::plus);
+  }
+
   private String hasValue(String name) {
     String column = Sql.identifier(name);
     if (table.columnType(name).orElseThrow().endsWith("[]")) {
@@ -98,8 +112,20 @@ public record OmittedColumns(TableDescription table, List<String> names) {
 
   /** What to do about an upsert that would erase values, in whole sentences. */
   public String adviceToKeep() {
-    return "To keep the values, write all columns, or use MERGE. To erase them, write explicit"
-        + " nulls, or set allow=COLUMNS_OMITTED.";
+    return ("To keep the values, write all columns%s, or use MERGE. To erase them, write explicit"
+            + " nulls, or set allow=COLUMNS_OMITTED.")
+        .formatted(whereToAdd());
+  }
+
+  /**
+   * Qualifies the advice to write more columns. A backfill may hash {@link KafkaKeys} from all of
+   * its columns, so with one more, a rerun would give each stored row other keys.
+   */
+  public String whereToAdd() {
+    return KafkaKeys.areAmong(table.dedupKeys())
+        ? " (add them after topic, partition and offset are derived, because keys that are hashed"
+            + " from more columns would duplicate stored rows)"
+        : "";
   }
 
   /** Logs one warning for all writes and lanes, if the rows may store wrong values. */

@@ -92,8 +92,9 @@ class TimeZonesTest {
   void appendAndMergeNeedAZoneAndThenAgree() {
     create("TIMESTAMP");
     for (String time : List.of(NOON, DAY)) {
-      String fix = time.equals(DAY) ? "column_types='ts DATE'" : "ntz_zone=UTC";
-      assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(time), fix, "'ts'");
+      String fix = time.equals(DAY) ? "column_types=ts DATE" : "ntz_zone=UTC";
+      String setting = "SET spark.sql.catalog.q." + fix;
+      assertRejected("INSERT INTO @ VALUES (%s, 1)".formatted(time), setting, "'ts'");
       assertRejected("MERGE INTO @ t USING (SELECT %s ts, 2 n)".formatted(time) + UPSERT, "CAST");
     }
     useCatalog(Map.of("ntz_zone", "Asia/Tokyo"));
