@@ -9,13 +9,11 @@ from typing import Any
 import pytest
 
 from questdb_sf import dead_letters
-from questdb_sf.spark import on_event
 from tests.compat import database, later_writer, writer
 from tests.compat.later_writer import CUT, catalog, day, replace_day
 from tests.compat.releases import DATA, copy_of
 from tests.compat.test_stored_data import drain
 from tests.harness.server import ServerProcess
-from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.parametrize(
     "release", sorted(tables.parent.name for tables in DATA.glob("*/tables"))
@@ -55,14 +53,10 @@ def test_the_marks_in_the_record_are_understood(
     assert recreated.dtypes == [("ts", "timestamp"), ("due", "timestamp")]
     assert recreated.selectExpr("unix_seconds(due) - unix_seconds(ts)").first() == (12 * 3600,)
 
-    events: list[Any] = []
-    with on_event(spark, events.append):
-        rows = spark.sql("SELECT 2L id, DATE '2026-01-02' day").write
+    rows = spark.sql("SELECT 2L id, DATE '2026-01-02' day").write
+    with pytest.raises(Exception, match=r"column 'day', which nobody has declared"):
         rows.option("partitionOverwriteMode", "dynamic").insertInto(f"{db}.guessed", overwrite=True)
-        eventually("the end", lambda: any(event.kind == "ended" for event in events))
-    (warning,) = (event.message for event in events if event.kind == "warning")
-    assert "column 'day'" in warning
-    server.assert_rows("guessed", "id", [[1], [2]])
+    server.assert_rows("guessed", "id", [[1]])
 
 
 def test_a_delete_adds_to_the_saved_history(

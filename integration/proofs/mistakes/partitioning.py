@@ -32,14 +32,55 @@ def _daily_overwrite(scene: Scene) -> str:
 
     for day in (1, 1):
         load(day)
-    assert f"The overwrite of table '{scene.table}' also" not in scene.log()
-    load(2)
-    message = scene.warning("[STATIC_OVERWRITE_DELETES_DAYS]")
+    with pytest.raises(Exception, match="unlike Hive") as caught:
+        load(2)
+    message = str(caught.value)
     spark.sql(message.rpartition(" run: ")[2])
-    for day in (1, 3, 3):
+    for day in (2, 3, 3):
         load(day)
     scene.assert_days(2, 4, 6)
     return message
+
+
+def _guessed_column(scene: Scene) -> str:
+    spark = _session(scene)
+    spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+    scene.sql("DROP TABLE {}")
+
+    def rows(day: int) -> str:
+        return f"SELECT DATE '2026-01-0{day}' ts, {day}L v"
+
+    def load(day: int, **options: str) -> None:
+        spark.sql(rows(day)).write.saveAsTable(scene.name, mode="overwrite", **options)
+
+    load(1)
+    with pytest.raises(Exception, match=r"timestamp=ts, or in SQL add PARTITION") as caught:
+        load(2)
+    load(2, timestamp="ts")
+    spark.sql(f"INSERT OVERWRITE {scene.name} PARTITION (`ts`) {rows(3)}")
+    scene.assert_days(1, 2, 3)
+    load(4, partitionOverwriteMode="static")
+    scene.assert_days(4)
+    return str(caught.value)
+
+
+def _utc_days(scene: Scene) -> str:
+    from pyspark.sql.functions import expr
+
+    spark = _session(scene)
+    scene.sql("DROP TABLE {}")
+    spark.sql(f"CREATE TABLE {scene.name} (ts TIMESTAMP, v BIGINT) PARTITIONED BY (days(ts))")
+
+    def day(number: int) -> Any:
+        time = f"TIMESTAMP '2026-01-0{number} 00:00:00Z' + id * INTERVAL 1 HOUR"
+        return spark.range(24).selectExpr(f"{time} ts", "1L v").writeTo(scene.name)
+
+    day(1).overwritePartitions()
+    with pytest.raises(Exception, match="DYNAMIC_OVERWRITE_CUTS_DAYS") as caught:
+        day(2).overwritePartitions()
+    day(2).overwrite(expr(str(caught.value).rpartition("this condition: ")[2]))
+    scene.assert_days(24, 24)
+    return str(caught.value)
 
 
 def _other_column(mode: str, by_catalog: bool, *totals: int) -> Callable[[Scene], str]:
@@ -98,6 +139,8 @@ def _append_by_date(scene: Scene) -> str:
 
 ALL: dict[str, Callable[[Scene], str]] = {
     "Hive's daily overwrite": _daily_overwrite,
+    "a dynamic overwrite by a guessed column": _guessed_column,
+    "a dynamic overwrite of UTC days": _utc_days,
     "Hive's overwrite of one partition": _one_partition_at_a_time,
     "partitionBy in a second append": _append_by_date,
     "partitionBy in a full overwrite": _other_column("overwrite", True, 2, 2),

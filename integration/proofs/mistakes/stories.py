@@ -163,9 +163,10 @@ def _kept_days(scene: Scene) -> str:
     scene.sql("DROP TABLE {}")
     scene.save(scene.rows(1, 2, 3, 4, 5), "append", create_table="on", partition_by="MONTH")
     rows = scene.rows(2, 4, value=5)
-    scene.reload(rows, partitionOverwriteMode="dynamic")
-    message = scene.warning("kept the old rows of days")
-    scene.reload(rows, replaceWhere=message.rpartition("this condition: ")[2])
+    message = error_of(lambda: scene.reload(rows, partitionOverwriteMode="dynamic"))
+    scene.reload(rows, partitionOverwriteMode="dynamic", allow="DYNAMIC_OVERWRITE_KEEPS_DAYS")
+    scene.assert_days(2, 10, 2, 10, 2)
+    scene.reload(rows, replaceWhere="to_date(ts) BETWEEN '2026-01-02' AND '2026-01-04'")
     scene.assert_days(2, 10, 10, 2)
     return message
 

@@ -244,7 +244,8 @@ class Script:
         rows = self._new_rows(5, times, key if way == "key" else "abcd")
         if way == "key":
             condition, removes = self._with_key(key, condition, removes)
-        options = {"dynamic": ", partitionOverwriteMode='dynamic'", "table": ""}
+        local_day = ", partitionOverwriteMode='dynamic', allow='DYNAMIC_OVERWRITE_CUTS_DAYS'"
+        options = {"dynamic": local_day, "table": ""}
         self._recover()
         query = sql.select(rows, self._null_columns())
         self._save_overwrite(query, options.get(way, f", replaceWhere={condition!r}"))
@@ -495,7 +496,6 @@ class Script:
         where = f"ts < '{sql.iso(newest // DAY * DAY)}'"
         self._execute(f"ALTER TABLE {self._table} CONVERT PARTITION TO PARQUET WHERE {where}")
         self._has_statement_since_batch = True
-        self._allow("skipped partitions")
 
     def _alter_step(self) -> None:
         """Changes a column that holds only nulls."""

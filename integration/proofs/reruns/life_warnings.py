@@ -28,7 +28,6 @@ WARNINGS = (
     ("merged keys", "ROWS_MERGED", r"% of a task's rows"),
     ("changed survivors", "REPAIR_MAY_DIFFER", r"surviving rows of .* differ"),
     ("replayed letters", "REPAIR_MAY_DIFFER", r"were replayed"),
-    ("skipped partitions", "PARTITIONS_SKIPPED", ""),
 )
 """The names by which a step requires or allows a warning. Each has patterns for the code, and for the view or the
 case where the code covers more."""

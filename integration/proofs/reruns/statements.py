@@ -53,6 +53,7 @@ class ComparedTable:
             "addr": server.addr,
             "ntz_zone": shape.zone,
             "nanos": "timestamp",
+            "allow": "DYNAMIC_OVERWRITE_CUTS_DAYS,DYNAMIC_OVERWRITE_KEEPS_DAYS",
         }.items():
             self._spark.conf.set(f"spark.sql.catalog.compared.{key}", value)
         # Spark then filters the rows while it plans, without a job and without their expressions.

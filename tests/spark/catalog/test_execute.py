@@ -94,14 +94,20 @@ def test_the_command(
 
 
 def test_the_command_runs_a_file_up_to_its_first_error(
-    server: ServerProcess, table: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    spark: Any,
+    server: ServerProcess,
+    table: str,
+    tmp_path: Path,
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
+    dates = spark.sql("SELECT now() ts, current_date() day").write.option("create_table", "on")
+    dates.save(f"{table}_dates", "questdb-sf", "append", addr=server.addr, timestamp="ts")
     file = tmp_path / "steps.sql"
     file.write_text(
         f"""-- it's the first; line
         CREATE TABLE {table} (ts TIMESTAMP, "a b" VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL;
         INSERT INTO {table} VALUES (1, 'é;--'); SELECT "a b" FROM {table};
-        ALTER TABLE {table} DROP PARTITION LIST '2020-01-01';
+        CREATE TABLE {table}_copy AS (SELECT * FROM {table}_dates);
         SELECT
         nope FROM {table};
         DROP TABLE {table}""",
@@ -122,6 +128,6 @@ def test_the_command_runs_a_file_up_to_its_first_error(
 
     assert cli.main(["sql", server.addr, f"SHOW CREATE TABLE {table}"]) == 0
     again = f"DROP TABLE {table}; {capsys.readouterr().out}"
-    file.write_text(f"{again} ALTER TABLE {table} DROP PARTITION LIST '2020-01-01'", "utf-8")
+    file.write_text(again, "utf-8")
     assert cli.main(["sql", server.addr, "-f", str(file)]) == 0
-    assert capsys.readouterr().out == "OK\nOK\nSkipped in whole or in part\n"
+    assert capsys.readouterr().out == "OK\nOK\n"

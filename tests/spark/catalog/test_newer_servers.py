@@ -17,7 +17,8 @@ def quarters(spark, server, table):
 def test_partitions_of_minutes_are_created_and_replaced_one_by_one(spark, quarters):
     name = quarters.name
     spark.sql(
-        f"CREATE TABLE {name} (ts TIMESTAMP, v BIGINT) TBLPROPERTIES (partition_by '15 minutes')"
+        f"CREATE TABLE {name} (ts TIMESTAMP, v BIGINT)"
+        " TBLPROPERTIES (timestamp 'ts', partition_by '15 minutes')"
     )
     assert any("PARTITION BY 15 MINUTES" in one for one in quarters.relay.statements)
     hours = spark.range(72).selectExpr("timestamp_seconds(1767225600 + id * 3600) ts", "1L v")

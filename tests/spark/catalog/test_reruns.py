@@ -143,35 +143,23 @@ def test_a_first_run_keeps_the_day_of_another(spark, days, value):
     days.once_before(b"ADD+COLUMN", lambda _: days.server.sql(other))
     outcome = pytest.raises(Exception, match="VALUE_INVALID") if value < 0 else nullcontext()
     with dynamic(spark), outcome:
-        days.row(value).write.saveAsTable(days.name, mode="overwrite")
+        days.row(value).write.saveAsTable(days.name, mode="overwrite", timestamp="ts")
     assert days.sums() == ([9] if value < 0 else [1, 9])
 
 
-def test_the_dynamic_mode_says_what_it_goes_by(spark, days):
-    def night(day, table, **options):
-        rows = spark.sql(f"SELECT id, DATE '2026-01-0{day}' day FROM range(3)")
-        rows.write.saveAsTable(table, mode="overwrite", **options)
-        return rows
+def test_the_dynamic_mode_needs_a_declared_column(spark, days):
+    def night(day):
+        return spark.sql(f"SELECT id, DATE '2026-01-0{day}' day FROM range(3)").write
 
-    events, named = [], f"{days.name}_named"
-    with dynamic(spark), on_event(spark, events.append):
-        for day in (1, 2):
-            night(day, days.name)
-            rows = night(day, named, partitionBy="day")
-        for table in (days.name, named):
-            rows.write.insertInto(table, overwrite=True)
-            assert spark.table(table).count() == 6
-        eventually("all ends", lambda: sum(event.kind == "ended" for event in events) == 6)
-    warnings = [event.message for event in events if event.kind == "warning"]
-    assert len(warnings) == 2
-    assert warnings == heard(events, "DYNAMIC_OVERWRITE_COLUMN")
-    for words in (
-        f"'{days.table}'",
-        "column 'day'",
-        "kept 3 rows",
-        "partitionOverwriteMode=static",
-    ):
-        assert all(words in warning for warning in warnings)
+    named = f"{days.name}_named"
+    with dynamic(spark):
+        night(1).saveAsTable(days.name, mode="overwrite")
+        night(1).saveAsTable(named, mode="overwrite", partitionBy="day")
+        night(2).saveAsTable(named, mode="overwrite")
+        with pytest.raises(Exception, match=r"CONFIG_MISSING.*column 'day'.*keep 3"):
+            night(2).saveAsTable(days.name, mode="overwrite")
+        spark.sql(f"INSERT OVERWRITE {days.name} PARTITION (day) SELECT 9, DATE '2026-01-02'")
+    assert [spark.table(table).count() for table in (days.name, named)] == [4, 6]
 
 
 def test_a_day_is_repaired_beside_rows_for_another(spark, days):

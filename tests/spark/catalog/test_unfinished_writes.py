@@ -118,7 +118,9 @@ def test_only_a_cancelled_delete_fails_its_job_and_it_stops_between_batches(
     }.get(way)
 
     def states():
-        return [tracker.getJobInfo(job).status for job in tracker.getJobIdsForGroup(table)]
+        """The state of the DELETE's job, which may follow that of a slow lookup."""
+        last = sorted(tracker.getJobIdsForGroup(table))[-1:]
+        return [tracker.getJobInfo(job).status for job in last]
 
     def cancel_at_drop(request):
         if cancel and f'ALTER TABLE "{table}" DROP PARTITION' in request:

@@ -106,7 +106,10 @@ def test_a_copy_to_another_table_gets_no_shuffle(spark, read, server, table):
         append(read().selectExpr(f"ts + {DAY} AS ts", "n"), server, target)
         spark.sparkContext._jsc.clearJobGroup()
         spark.sparkContext._jsc.sc().listenerBus().waitUntilEmpty()
-        return len(spark.sparkContext.statusTracker().getJobIdsForGroup(target))
+        tracker = spark.sparkContext.statusTracker()
+        jobs = map(tracker.getJobInfo, tracker.getJobIdsForGroup(target))
+        # A slow lookup has a job too, without tasks.
+        return sum(tracker.getStageInfo(max(job.stageIds)).numTasks > 0 for job in jobs)
 
     create(server, f"{table}_copy", 1)
     assert stages(table) == stages(f"{table}_copy") + 1

@@ -109,6 +109,26 @@ def test_it_can_be_cancelled(
     server.assert_count("batch", 3)
 
 
+@pytest.mark.parametrize("way", ["DELETE", "overwrite"])
+def test_a_statement_that_waits_for_its_table_can_be_cancelled(
+    spark: Any, outage: Relay, way: str
+) -> None:
+    catalog = f"waiting_{way}"
+    spark.conf.set(f"spark.sql.catalog.{catalog}", "org.questdbsf.spark.QuestDbCatalog")
+    spark.conf.set(f"spark.sql.catalog.{catalog}.addr", outage.addr)
+    rows = spark.sql("SELECT 9L id, timestamp_seconds(9) ts").write.mode("overwrite")
+    statement = {
+        "DELETE": lambda: spark.sql(f"DELETE FROM {catalog}.batch"),
+        "overwrite": lambda: rows.save(
+            "batch", "questdb-sf", addr=outage.addr, allow_truncate="on"
+        ),
+    }[way]
+    with ThreadPoolExecutor(1) as pool:
+        future = pool.submit(statement)
+        kill_job(spark)
+        assert "cancelled while it waited" in str(future.exception(PATIENCE_SECONDS))
+
+
 def test_it_outlasts_the_cancelling_of_others_and_leaves_no_job(
     spark: Any, server: ServerProcess, outage: Relay, waiting: Future[None]
 ) -> None:

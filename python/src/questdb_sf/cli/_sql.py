@@ -161,7 +161,7 @@ class _Report:
             elif answer["columns"]:
                 _print_table(answer["columns"], answer["rows"])
             else:
-                print("Skipped in whole or in part" if answer["skipped"] else "OK")
+                print("OK")
 
     def finish(self, error: dict[str, str] | None) -> None:
         document: dict[str, Any] = {}

@@ -166,7 +166,8 @@ public enum ErrorCode {
 
   // Reads
   QUERY_FAILED(
-      "The server rejected a query or a statement from `execute`, or it failed while it ran. A"
+      "The server rejected a query or a statement from `execute`, skipped partitions that the"
+          + " statement names, or failed while it ran. A"
           + " statement is also not sent if it would copy rows from a table that stays behind.",
       "Read the server's error in the message. If the query timed out, raise the server's"
           + " `query.timeout`."),
@@ -206,6 +207,16 @@ public enum ErrorCode {
           + " generate the same row IDs.",
       "Write the copy to another table. If the original has not run since the copy and never will,"
           + " lift the rule for one start."),
+
+  DYNAMIC_OVERWRITE_CUTS_DAYS(
+      "A dynamic overwrite of local days would delete rows of a UTC day that gets no new row, as"
+          + " when a job loads UTC days in another time zone.",
+      "Name the time range in `replaceWhere`. With `allow`, whole local days are replaced."),
+
+  DYNAMIC_OVERWRITE_KEEPS_DAYS(
+      "A dynamic overwrite would replace several days of a week, month or year by which the table"
+          + " is partitioned, and keep old rows of its other days.",
+      "Name the time range in `replaceWhere`. With `allow`, the other days keep their rows."),
 
   COLUMNS_OMITTED(
       "An upsert lacks some of the table's columns, and would erase their stored values.",

@@ -236,21 +236,8 @@ public enum WarningCode {
       Kind.RISK,
       "QuestDB did not compute an aggregate, so Spark reads the rows instead.",
       "The result is right. If the read is too slow, fix the cause that the message names."),
-  PARTITIONS_SKIPPED(
-      Kind.RISK,
-      "QuestDB accepted a statement on partitions, but did not change all that it names.",
-      "Run `SHOW PARTITIONS`, and repeat the statement for the remaining ones."),
 
   // Overwrites and deletes
-  DYNAMIC_OVERWRITE_COLUMN(
-      Kind.RISK,
-      "A dynamic overwrite replaced days by a timestamp column that no statement has named.",
-      "Confirm the column with the option `timestamp`, or set `partitionOverwriteMode=static`."),
-  DYNAMIC_OVERWRITE_KEPT_DAYS(
-      Kind.RISK,
-      "A dynamic overwrite kept days that had no new rows, within partitions that are longer than a"
-          + " day.",
-      "To replace whole partitions, use `replaceWhere`."),
   OVERWRITE_UNFINISHED(
       Kind.LOSS,
       "An overwrite or `DELETE` has not finished, so the table may lack rows or keep old ones.",
@@ -291,12 +278,6 @@ public enum WarningCode {
       Kind.RISK,
       "A temporary table of this or an earlier write could not be dropped.",
       "Drop the table once you no longer need its rows."),
-  STATIC_OVERWRITE_DELETES_DAYS(
-      Kind.RISK,
-      "An `INSERT OVERWRITE` has a `PARTITION` column without a value, and deletes days that get no"
-          + " new rows. A Hive table would keep them.",
-      "Set `spark.sql.sources.partitionOverwriteMode=dynamic`, and load the deleted days again. To"
-          + " replace all rows, remove the `PARTITION` clause."),
 
   // Materialized views
   VIEW_INVALID(

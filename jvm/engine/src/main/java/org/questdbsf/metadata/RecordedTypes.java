@@ -305,7 +305,7 @@ public final class RecordedTypes {
     if (guessed) {
       change(
           server,
-          "Table %s may not record that the new table's designated timestamp was inferred, so a dynamic overwrite may not warn about it"
+          "Table %s may not record that the new table's designated timestamp was inferred, so a dynamic overwrite may take it for a declared one"
               .formatted(TABLE),
           entries -> entries.put(table, table.name(), List.of(RecordedEntry.GUESS), true));
     } else if (table.besideRecord()) {

@@ -464,6 +464,16 @@ public final class WalMetadata {
     return "SELECT DISTINCT cast(walId AS long) FROM " + writesBetween(table, after, last);
   }
 
+  /**
+   * The query for the distinct ages of the writers' transactions of the last {@code millis}. They
+   * are in milliseconds, and rounded down to tenths of a second, which bounds their number.
+   */
+  public static String writeAgesSql(String table, long millis) {
+    String age = "(cast(now() AS long) - cast(timestamp AS long))";
+    return "SELECT DISTINCT %1$s / 100000 * 100 FROM %2$s AND %1$s / 1000 < %3$s"
+        .formatted(age, writesAfter(table, 0), millis);
+  }
+
   /** The query for the number of the first transaction that a WAL still has. */
   public static String firstLoggedSql(String table) {
     return "SELECT sequencerTxn FROM " + transactionsByName(table) + " LIMIT 1";

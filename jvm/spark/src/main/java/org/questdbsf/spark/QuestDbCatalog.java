@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NamespaceAlreadyExistsException;
@@ -46,6 +47,7 @@ import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.catalog.ToTableCalls;
 import org.questdbsf.spark.driver.LookupOutages;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.internals.DirectQueries;
 import org.questdbsf.spark.internals.Pipelines;
 import org.questdbsf.spark.internals.PlanLookup;
@@ -173,7 +175,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   }
 
   private boolean awaitCreation(String table) {
-    return raised(() -> options.server().run((sql, host) -> TableCreation.await(sql, host, table)));
+    return asked(() -> options.server().run((sql, host) -> TableCreation.await(sql, host, table)));
   }
 
   /** Spark calls this for REFRESH TABLE, and itself refreshes only the name in the statement. */
@@ -194,15 +196,20 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
             });
   }
 
+  /** Runs a lookup, with which each statement begins, and so meets an outage first. */
+  private static <T> T asked(Supplier<T> lookup) {
+    return raised(() -> CancellableWait.beforeChange(lookup::get));
+  }
+
   private Optional<String> unambiguous(Identifier table) {
-    return raised(() -> namesakes.inQuestDb(table));
+    return asked(() -> namesakes.inQuestDb(table));
   }
 
   private Optional<ReadTable> read(Identifier table) {
     return unambiguous(table)
         .flatMap(
             stored ->
-                raised(() -> ReadTable.find(options.forRead(stored, Map.of()), SinkException::of)));
+                asked(() -> ReadTable.find(options.forRead(stored, Map.of()), SinkException::of)));
   }
 
   private Optional<TableDescription> restored(Identifier table) {
@@ -216,7 +223,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   private boolean recoverOverwrite(Identifier table) {
     Optional<String> stored = inQuestDb(table);
     return stored.isPresent()
-        && raised(
+        && asked(
             () ->
                 options.server().run((sql, host) -> SwapRecovery.recover(sql, host, stored.get())));
   }
@@ -390,7 +397,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private Optional<TableDescription> find(Identifier table) {
     try {
-      return unambiguous(table).flatMap(stored -> raised(() -> options.server().describe(stored)));
+      return unambiguous(table).flatMap(stored -> asked(() -> options.server().describe(stored)));
     } catch (RuntimeException e) {
       if (PlanLookup.createsFromQuery()) {
         reportOutage(table, e);

@@ -25,7 +25,7 @@ final class WarningsPage {
           "Delivery",
           WarningCode.CHANGES_PENDING,
           "Reads and statements",
-          WarningCode.DYNAMIC_OVERWRITE_COLUMN,
+          WarningCode.OVERWRITE_UNFINISHED,
           "Overwrites and deletes",
           WarningCode.VIEW_INVALID,
           "Materialized views",

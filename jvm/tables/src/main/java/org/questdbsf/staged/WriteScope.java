@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.OwnCommits;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.staged.commit.CommitContext;
 import org.questdbsf.staged.ending.Cleanup;
@@ -128,8 +129,12 @@ final class WriteScope {
       throw new InterruptedException();
     }
     outcome = Outcome.abandoned(new IllegalStateException("the commit has not ended"));
+    long began = context.db().clock().nanoTime();
     Ending ending = context.hold().run(() -> end(outcomeOf(change), wholeTimes));
     outcome = ending.outcome();
+    if (outcome.state() != TargetState.UNCHANGED) {
+      OwnCommits.of(context.db().sql().context()).add(context.names().target(), began);
+    }
     ending.raise();
     if (!context.hold().isStopped()) {
       context.otherWrites().sweepAfterSuccess(wholeTimes.get()).ifPresent(context.notes());

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.net.Endpoint;
@@ -61,15 +61,15 @@ record PartitionChange(String table, Action action, List<String> list, String co
   /**
    * The sum of a partition's parts.
    *
-   * @param mayMatch false if the statement's condition is known to exclude it
+   * @param matches whether the statement's condition is known to include it
    */
-  record Partition(long rows, boolean hasParquet, boolean hasNative, boolean mayMatch) {
+  record Partition(long rows, boolean hasParquet, boolean hasNative, boolean matches) {
     Partition plus(Partition other) {
       return new Partition(
           rows + other.rows,
           hasParquet || other.hasParquet,
           hasNative || other.hasNative,
-          mayMatch || other.mayMatch);
+          matches || other.matches);
     }
   }
 
@@ -121,7 +121,7 @@ record PartitionChange(String table, Action action, List<String> list, String co
       return look(sql, host);
     }
     String query =
-        ("SELECT sf_unit, sf_name, sf_rows, sf_parquet, %1$s IS NULL OR (%2$s) FROM (SELECT"
+        ("SELECT sf_unit, sf_name, sf_rows, sf_parquet, %1$s IS NOT NULL AND (%2$s) FROM (SELECT"
                 + " partitionBy sf_unit, name sf_name, numRows sf_rows, isParquet sf_parquet,"
                 + " date_trunc('%3$s', minTimestamp) %1$s FROM %4$s WHERE attached)")
             .formatted(
@@ -153,37 +153,39 @@ record PartitionChange(String table, Action action, List<String> list, String co
     Map<String, Partition> partitions = new HashMap<>();
     for (List<Object> row : rows) {
       boolean isParquet = Boolean.TRUE.equals(row.get(3));
-      boolean mayMatch = row.size() < 5 || !Boolean.FALSE.equals(row.get(4));
-      Partition part = new Partition((Long) row.get(2), isParquet, !isParquet, mayMatch);
+      boolean matches = row.size() > 4 && Boolean.TRUE.equals(row.get(4));
+      Partition part = new Partition((Long) row.get(2), isParquet, !isParquet, matches);
       partitions.merge(name((String) row.get(1), unit), part, Partition::plus);
     }
     return Optional.of(new Listing(unit, partitions));
   }
 
   /**
-   * The warning, if the server has left something undone.
+   * The error, if the server has left something undone. A missing partition alone is none, so that
+   * a statement can run again.
    *
    * @param isOutdated whether the table applied other transactions between {@code before} and the
    *     statement, which may have added partitions
    */
-  Optional<Warning> skipped(Listing before, boolean isOutdated, Listing after) {
-    if (list.isEmpty() || action == Action.FORCE_DROP) {
-      boolean hadNothingToDo =
-          list.isEmpty()
-              && before.partitions.values().stream()
-                  .noneMatch(partition -> partition.mayMatch && !hasFormat(partition));
-      return isOutdated
-              || hadNothingToDo
-              || before.partitions.keySet().stream()
-                  .anyMatch(
-                      name -> changed(before.partitions.get(name), after.partitions.get(name)))
-          ? Optional.empty()
-          : warning("no partition was " + action.done);
-    }
+  Optional<SfException> skipped(Listing before, boolean isOutdated, Listing after) {
     String unit = before.unit.isEmpty() ? after.unit : before.unit;
+    List<String> named = list.stream().map(given -> name(given, unit)).distinct().toList();
+    if (list.isEmpty() || action == Action.FORCE_DROP) {
+      // A conversion by condition is never an error: it changes no row.
+      boolean hadWork =
+          (action == Action.DROP || action == Action.DETACH)
+              ? before.partitions.values().stream().anyMatch(Partition::matches)
+              : named.stream().anyMatch(before.partitions::containsKey);
+      boolean hasChanged =
+          before.partitions.keySet().stream()
+              .anyMatch(name -> changed(before.partitions.get(name), after.partitions.get(name)));
+      return hadWork && !hasChanged && !isOutdated
+          ? error("no partition was " + action.done)
+          : Optional.empty();
+    }
     List<String> missing = new ArrayList<>();
     List<String> unchanged = new ArrayList<>();
-    for (String name : list.stream().map(given -> name(given, unit)).distinct().toList()) {
+    for (String name : named) {
       Partition old = before.partitions.get(name);
       Partition now = after.partitions.get(name);
       if (old == null && now == null && action != Action.ATTACH) {
@@ -192,14 +194,11 @@ record PartitionChange(String table, Action action, List<String> list, String co
         unchanged.add(name);
       }
     }
-    List<String> findings = new ArrayList<>();
-    if (!missing.isEmpty() && !isOutdated) {
-      findings.add("not found: " + names(missing));
+    if (unchanged.isEmpty()) {
+      return Optional.empty();
     }
-    if (!unchanged.isEmpty()) {
-      findings.add("not %s: %s".formatted(action.done, names(unchanged)));
-    }
-    return findings.isEmpty() ? Optional.empty() : warning(String.join("; ", findings));
+    String notFound = missing.isEmpty() || isOutdated ? "" : "not found: " + names(missing) + "; ";
+    return error("%snot %s: %s".formatted(notFound, action.done, names(unchanged)));
   }
 
   /**
@@ -229,7 +228,7 @@ record PartitionChange(String table, Action action, List<String> list, String co
   private boolean changed(Partition old, Partition now) {
     return switch (action) {
       case DROP, FORCE_DROP, DETACH -> old != null && (now == null || now.rows < old.rows);
-      case ATTACH -> old == null && now != null;
+      case ATTACH -> now != null;
       case CONVERT_TO_PARQUET, CONVERT_TO_NATIVE -> hasFormat(now) && !hasFormat(old);
     };
   }
@@ -240,13 +239,13 @@ record PartitionChange(String table, Action action, List<String> list, String co
             || action == Action.CONVERT_TO_NATIVE && !partition.hasParquet);
   }
 
-  private Optional<Warning> warning(String finding) {
+  private Optional<SfException> error(String finding) {
     return Optional.of(
-        new Warning(
-            WarningCode.PARTITIONS_SKIPPED,
+        new SfException(
+            ErrorCode.QUERY_FAILED,
             ("QuestDB accepted the statement on table '%s', but skipped partitions (%s). It stops"
-                 + " at the first partition that it cannot change. To see the partitions, run SHOW"
-                 + " PARTITIONS FROM %s.")
+                    + " at the first partition that it cannot change, and keeps the changes before"
+                    + " that. To see which partitions remain, run SHOW PARTITIONS FROM %s.")
                 .formatted(table, finding, Sql.identifier(table))));
   }
 

@@ -33,17 +33,15 @@ import org.questdbsf.runtime.EngineContext;
  * @param types QuestDB's names of the columns' types
  * @param rows of Boolean, Byte, Short, Integer, Long, Float, Double, BigDecimal, Instant, String,
  *     null, and nested lists of Double
- * @param skipped whether the server is known to have left all or a part of it undone
  */
-public record StatementResult(
-    List<String> columns, List<String> types, List<List<Object>> rows, boolean skipped) {
+public record StatementResult(List<String> columns, List<String> types, List<List<Object>> rows) {
   private static final Pattern TIMESTAMP =
       Pattern.compile("\\+?(\\d{4,9})-(\\d\\d)-(\\d\\d)T([\\d:.]++)Z");
 
   private static final int LONG256_DIGITS = 64;
   private static final Instant FIRST_NANOS = Instant.EPOCH.plusNanos(Long.MIN_VALUE);
 
-  static StatementResult of(SqlResult result, boolean skipped) {
+  static StatementResult of(SqlResult result) {
     List<ColumnType> types =
         result.types().stream()
             .map(name -> ColumnType.find(name).orElse(ColumnType.of(QwpType.VARCHAR)))
@@ -66,7 +64,7 @@ public record StatementResult(
       }
       rows.add(values);
     }
-    return new StatementResult(result.columns(), result.types(), rows, skipped);
+    return new StatementResult(result.columns(), result.types(), rows);
   }
 
   /** The recorded Spark types of the time columns that its statement has passed through. */

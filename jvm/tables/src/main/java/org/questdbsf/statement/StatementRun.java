@@ -20,6 +20,7 @@ import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ServerChoice;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.OwnCommits;
 import org.questdbsf.statement.PartitionChange.Listing;
 
 /**
@@ -99,7 +100,7 @@ public final class StatementRun {
       isApplied &= awaitApplied(answer, change);
     }
     ColumnRenames.record(statement, servers.only(answer.host).tables());
-    Optional<Warning> skipped = Optional.empty();
+    Optional<SfException> skipped = Optional.empty();
     List<String> removed = List.of();
     Listing before = isApplied ? answer.partitions.orElse(null) : null;
     Listing after = before == null ? null : partitionsNow(answer.host).orElse(null);
@@ -109,9 +110,11 @@ public final class StatementRun {
       skipped = change.skipped(before, isOutdated, after);
       removed = change.removedExceptByRetention(before, after);
     }
-    skipped.ifPresent(warnings);
     views.after(servers.sql(), answer.host, waitsForWal, removed);
-    return StatementResult.of(answer.result, skipped.isPresent());
+    if (skipped.isPresent()) {
+      throw skipped.get();
+    }
+    return StatementResult.of(answer.result);
   }
 
   /** {@link ServerTables#run} repeats this after a {@link SqlFailure}, but no other exception. */
@@ -129,7 +132,10 @@ public final class StatementRun {
                 .lookBefore(
                     servers.sql(), host, changes.stream().findFirst().flatMap(LoggedChange::entry));
     try {
+      EngineContext context = servers.sql().context();
+      long began = context.clock().nanoTime();
       SqlResult result = once(host, servers.silenceMillis()).run(statement.sent());
+      statement.loggedIn().forEach(table -> OwnCommits.of(context).add(table, began));
       return new Answer(host, result, changes, partitions);
     } catch (SqlOnce.SentFailure e) {
       throw new StatementErrors(

@@ -192,7 +192,7 @@ class RewriteTest extends WithMeters {
   void aColumnThatIsAddedBeforeTheCopyFailsTheWrite() throws Exception {
     createMeters("");
     onceBefore(
-        "max(cast(timestamp",
+        "/ 100000 * 100",
         () -> {
           sql("ALTER TABLE {} ADD COLUMN later INT");
           sql("UPDATE {} SET later = 1");

@@ -1,5 +1,6 @@
 package org.questdbsf.statement;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -22,7 +23,6 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SkippingClock;
 import org.questdbsf.fixture.SqlGateway;
-import org.questdbsf.fixture.Warnings;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
@@ -253,38 +253,34 @@ class StatementOutcomeTest extends WithTestServer {
     }
   }
 
-  private String warningOf(String clause) {
-    warnings.clear();
-    boolean skipped = run("ALTER TABLE $t " + clause).skipped();
-    assertEquals(
-        skipped ? List.of(WarningCode.PARTITIONS_SKIPPED) : List.of(),
-        Warnings.codes(warnings),
-        clause);
-    return skipped ? warnings.get(0).message() : "";
+  private String errorOf(String clause) {
+    return fails(ErrorCode.QUERY_FAILED, "ALTER TABLE $t " + clause);
   }
 
   @Test
-  void warnsOfSkippedPartitions() {
+  void skippedPartitionsFailTheStatement() {
     assertNames(
-        warningOf("DROP PARTITION LIST '2020-01-01', '2026-01-01'"),
+        errorOf("DROP PARTITION LIST '2020-01-01', '2026-01-01'"),
         "not found: 2020-01-01",
         "not dropped: 2026-01-01");
-    assertNames(
-        warningOf("DETACH PARTITION WHERE ts >= '2026-01-03'"), "no partition was detached");
-    assertNames(warningOf("FORCE DROP PARTITION LIST '2020-01-01'"), "no partition was dropped");
-    assertNames(warningOf("DETACH PARTITION LIST '2026-01-03'"), "not detached: 2026-01-03");
-    assertNames(warningOf("ATTACH PARTITION LIST '2020-01-01'"), "not attached: 2020-01-01");
+    assertNames(errorOf("DETACH PARTITION WHERE ts >= '2026-01-03'"), "no partition was detached");
+    assertNames(errorOf("DETACH PARTITION LIST '2026-01-03'"), "not detached: 2026-01-03");
+    assertNames(errorOf("ATTACH PARTITION LIST '2020-01-01'"), "not attached: 2020-01-01");
     for (String done :
         List.of(
+            "FORCE DROP PARTITION LIST '2020-01-01'",
+            "ATTACH PARTITION LIST '2026-01-01'",
+            "CONVERT PARTITION TO PARQUET WHERE ts >= '2026-01-03'",
             "DROP PARTITION WHERE ts < '2020-01-01'",
             "DROP PARTITION WHERE ts < dateadd('y', -50, now()) -- retention",
             "DETACH PARTITION WHERE (ts > '2026-01-03')",
             "CONVERT PARTITION TO NATIVE WHERE ts > 0",
             "CONVERT PARTITION TO NATIVE LIST '2026-01-01'",
             "DETACH PARTITION LIST '2026-01-02'",
-            "DROP PARTITION LIST '2026-01-01T00:00:00.000000Z'",
+            "DROP PARTITION LIST '2026-01-01T00:00:00.000000Z', '2020-01-01'",
+            "DROP PARTITION LIST '2026-01-01'",
             "DROP PARTITION WHERE ts > 0")) {
-      assertEquals("", warningOf(done));
+      run("ALTER TABLE $t " + done);
     }
   }
 
@@ -300,7 +296,7 @@ class StatementOutcomeTest extends WithTestServer {
             }
             return null;
           };
-      assertEquals("", warningOf("DROP PARTITION " + which));
+      run("ALTER TABLE $t DROP PARTITION " + which);
       assertEquals(List.of(List.of(3L)), run("SELECT count() FROM $t").rows());
     }
   }
@@ -309,7 +305,7 @@ class StatementOutcomeTest extends WithTestServer {
   void callsNoPartitionSkippedIfTheWalCannotBeSeen() {
     run("ALTER TABLE $t SUSPEND WAL");
     gateway.answer("wal_tables", SqlGateway.Answer.error(400, "Access denied"));
-    assertEquals("", warningOf("DROP PARTITION LIST '2026-01-01'"));
+    assertDoesNotThrow(() -> run("ALTER TABLE $t DROP PARTITION LIST '2026-01-01'"));
   }
 
   @Test

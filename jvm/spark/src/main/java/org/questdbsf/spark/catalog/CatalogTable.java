@@ -297,18 +297,27 @@ public final class CatalogTable
               .formatted(table.name()));
     }
     if (asked instanceof Replaced.All) {
-      Replaced rows =
-          OverwriteMode.of(ofWrite, byMode && TableProperties.hasUnseenPartitions(table));
-      return rows instanceof Replaced.All && PartitionClause.isInWriteTo(this)
-          ? new Replaced.All(Optional.of(Sessions.zone()))
-          : rows;
+      return withClause(
+          OverwriteMode.of(ofWrite, byMode && TableProperties.hasUnseenPartitions(table)), ofWrite);
     }
     if (!(asked instanceof Replaced.Touched)) {
       return asked;
     }
-    return byMode && plan.byName() == Answer.NO
-        ? OverwriteMode.of(ofWrite, true)
-        : OverwriteMode.dynamic(ofWrite);
+    return withClause(
+        byMode && plan.byName() == Answer.NO
+            ? OverwriteMode.of(ofWrite, true)
+            : OverwriteMode.dynamic(ofWrite),
+        ofWrite);
+  }
+
+  /** A PARTITION clause without a value names the column of days, and suggests the dynamic mode. */
+  private Replaced withClause(Replaced rows, SfOptions ofWrite) {
+    if (!PartitionClause.isInWriteTo(this)) {
+      return rows;
+    } else if (rows instanceof Replaced.Touched days) {
+      return days.by(Replaced.Column.NAMED);
+    }
+    return OverwriteMode.isStated(ofWrite) ? rows : new Replaced.All(Optional.of(Sessions.zone()));
   }
 
   @Override

@@ -229,12 +229,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     boolean replaces = replaced != null || (orCreates && !ofWrite.isSet(SfOption.SF_DIR));
     Replaced removed =
         replaces ? OverwriteMode.of(ofWrite, bySession && isDynamicSave()) : new Replaced.All();
-    if (removed instanceof Replaced.Touched touched
-        && bySession
-        && touched.column() == Replaced.Column.OF_TABLE) {
-      return new Replaced.Touched(touched.zone(), Replaced.Column.UNNAMED);
-    }
-    return removed;
+    return ofWrite.on(SfOption.RECORD_TYPES) ? removed : OverwriteMode.withoutRecord(removed);
   }
 
   /**

@@ -340,6 +340,9 @@ public final class BatchJob {
     run.endTargetWatch();
     run.among(null, null); // the driver remembers the run, and must not keep the plans
     run.closeGate();
+    if (staged == null) {
+      run.endCommits();
+    }
     context.setLocalProperty(WRITE_ID, null);
   }
 

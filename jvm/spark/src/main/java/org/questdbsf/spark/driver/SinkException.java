@@ -98,6 +98,8 @@ public interface SinkException extends SparkThrowable {
           UPDATES_OUT_OF_ORDER,
           ROW_ID_NONDETERMINISTIC,
           CHECKPOINT_COPIED,
+          DYNAMIC_OVERWRITE_CUTS_DAYS,
+          DYNAMIC_OVERWRITE_KEEPS_DAYS,
           COLUMNS_OMITTED,
           AMBIGUOUS_LOCAL_TIME,
           ROWS_MERGED,

@@ -344,6 +344,7 @@ final class StreamWatch {
     }
     close();
     newest.closeGate();
+    newest.endCommits();
     String failure = trace.isEmpty() ? null : FailureCause.of(trace);
     registry.loop.await(state -> state.streamEnded(query, failure));
     checks().ifPresent(StreamChecks::end);

@@ -28,6 +28,7 @@ import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.OwnCommits;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.driver.check.MicroBatches;
 import org.questdbsf.spark.driver.check.RowIdClaims;
@@ -91,6 +92,7 @@ public final class WriteRun {
   private final BatchLookup lookup;
   private final WrittenColumns columns; // of the sink
   private final Map<String, TimeSpan> timesOfBatch = new HashMap<>(); // by table
+  private final long createdAt = EngineContext.shared().clock().nanoTime();
   private volatile LaneSettings settings;
   @Nullable private volatile OutageGate gate;
   @Nullable private BatchPlace place;
@@ -361,6 +363,12 @@ public final class WriteRun {
   @Nullable
   public OutageGate gate() {
     return gate;
+  }
+
+  /** Call this when a run without a staged commit has ended, so that no rewrite waits for it. */
+  void endCommits() {
+    OwnCommits own = OwnCommits.of(EngineContext.shared());
+    options().text(SfOption.TABLE).ifPresent(table -> own.add(table, createdAt));
   }
 
   void closeGate() {

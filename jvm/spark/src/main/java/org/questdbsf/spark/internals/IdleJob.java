@@ -85,9 +85,19 @@ public final class IdleJob {
    */
   public static Optional<IdleJob> watch(
       SparkContext context, String description, Runnable onCancel) {
+    return localProperties(context).flatMap(own -> watch(context, own, description, onCancel));
+  }
+
+  /** A copy of this thread's local properties, which include its job group and tags. */
+  static Optional<Properties> localProperties(SparkContext context) {
+    return Hook.WAIT.attempt(() -> (Properties) context.getLocalProperties().clone());
+  }
+
+  /** Starts the job for another thread, and takes over its {@link #localProperties}. */
+  static Optional<IdleJob> watch(
+      SparkContext context, Properties properties, String description, Runnable onCancel) {
     return Hook.WAIT.attempt(
         () -> {
-          Properties properties = (Properties) context.getLocalProperties().clone();
           properties.setProperty("spark.job.description", description);
           // The job computes no part of a query, and is not the job of a write.
           properties.remove("spark.sql.execution.id");
@@ -122,6 +132,11 @@ public final class IdleJob {
       onScheduler(this::succeed);
       outcome.completeOnTimeout(null, END_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
+  }
+
+  /** After {@link #release}: whether a cancellation has come before the job's end. */
+  boolean wasCancelled() {
+    return isCancellation(outcome.join());
   }
 
   /** Ends the job, and throws Spark's error if somebody else has cancelled the job first. */

@@ -17,6 +17,9 @@
  * target within its {@code MatchBounds}, and computes the {@code ChangedRows}. It shows the {@code
  * HiddenIds} of the target, as {@code KeptIdsRule} does for an overwrite that reads its own table.
  *
+ * <p>An {@code IdleJob} lets Spark cancel work on the driver, and a {@code CancellableWait} starts
+ * one for a step that turns out to be slow.
+ *
  * <p>Must not depend on: the packages that read and write, which implement its interfaces.
  */
 @org.questdbsf.Internal

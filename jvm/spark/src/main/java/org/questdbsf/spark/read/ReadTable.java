@@ -44,6 +44,7 @@ import org.questdbsf.read.SwapRetry;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.IgnoredWarnings;
+import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.internals.StreamedReads;
 import org.questdbsf.spark.internals.ViewInserts;
 import org.questdbsf.spark.options.OptionRules;
@@ -182,7 +183,7 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
   /** Runs a step that Spark has called. */
   <T> T raised(Supplier<T> step) {
     try {
-      return options.ignoredWarnings().during(step);
+      return CancellableWait.beforeChange(() -> options.ignoredWarnings().during(step));
     } catch (SfException e) {
       if (e.getCause() instanceof InterruptedException && isInStream()) {
         // Only in this form does Spark take it for the stop of the stream, and not for a failure.

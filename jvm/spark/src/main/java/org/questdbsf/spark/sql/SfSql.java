@@ -11,6 +11,7 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.IgnoredWarnings;
+import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.read.ReadColumn;
@@ -41,6 +42,10 @@ public final class SfSql {
    *     not applied; LIMIT_EXCEEDED if the result is too large
    */
   public static Dataset<Row> execute(SparkSession spark, String sql, Map<String, String> options) {
+    return CancellableWait.ofChange(() -> run(spark, sql, options));
+  }
+
+  private static Dataset<Row> run(SparkSession spark, String sql, Map<String, String> options) {
     ReadOptions settings = SessionServer.of(spark, options);
     IgnoredWarnings ignored = settings.ignoredWarnings();
     Consumer<Warning> warnings = ReadWarning.ofStatement(ignored);

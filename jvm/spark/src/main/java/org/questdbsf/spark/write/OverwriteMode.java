@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Optional;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.SfOption;
@@ -15,13 +16,31 @@ import org.questdbsf.staged.request.Replaced;
 
 /** Chooses the rows that an overwrite replaces by its options: all, some days, or a condition. */
 public final class OverwriteMode {
+  private static final String OF_SESSION = "spark.sql.sources.partitionOverwriteMode";
+
   private OverwriteMode() {}
 
   public static boolean isDynamicSession() {
-    return SparkSession.active()
-        .conf()
-        .get("spark.sql.sources.partitionOverwriteMode")
-        .equalsIgnoreCase("dynamic");
+    return SparkSession.active().conf().get(OF_SESSION).equalsIgnoreCase("dynamic");
+  }
+
+  /** Whether the write or its session sets the mode, as opposed to Spark's default. */
+  public static boolean isStated(SfOptions options) {
+    return options.isSet(SfOption.PARTITION_OVERWRITE_MODE)
+        || SparkSession.active().conf().get(OF_SESSION, null) != null;
+  }
+
+  /** As {@link #of}, for the format, which does not record that it has chosen a timestamp. */
+  static Replaced ofFormat(SfOptions options) {
+    Replaced rows = of(options, isDynamicSession());
+    return options.createsTable() ? withoutRecord(rows) : rows;
+  }
+
+  /** For a write that may have created its table earlier, without a record of its choices. */
+  public static Replaced withoutRecord(Replaced rows) {
+    return rows instanceof Replaced.Touched days && days.column() == Replaced.Column.OF_TABLE
+        ? days.by(Replaced.Column.UNNAMED)
+        : rows;
   }
 
   /**
@@ -42,7 +61,9 @@ public final class OverwriteMode {
   public static Replaced.Touched dynamic(SfOptions options) {
     return new Replaced.Touched(
         Sessions.zone(),
-        options.isSet(SfOption.TIMESTAMP) ? Replaced.Column.NAMED : Replaced.Column.OF_TABLE);
+        options.isSet(SfOption.TIMESTAMP) ? Replaced.Column.NAMED : Replaced.Column.OF_TABLE,
+        /* hasOwnZone= */ false,
+        options.allowed());
   }
 
   /** The rows that {@code replaceWhere} names. */
@@ -56,25 +77,26 @@ public final class OverwriteMode {
       return where(table.options(), table.asRead());
     }
     RowPlan.ColumnPlan time = settings.plan().designated();
-    if (time != null && replaced instanceof Replaced.Touched touched) {
-      return touched.in(zoneOfDays(time, settings, touched.zone()));
+    Optional<ZoneId> own = time == null ? Optional.empty() : ownZone(time, settings);
+    if (own.isPresent() && replaced instanceof Replaced.Touched touched) {
+      return touched.in(own.get());
     }
-    if (time != null && replaced instanceof Replaced.All all) {
-      return new Replaced.All(all.meantDays().map(zone -> zoneOfDays(time, settings, zone)));
+    if (replaced instanceof Replaced.All all) {
+      return new Replaced.All(all.meantDays().map(own::orElse));
     }
     return replaced;
   }
 
   /** Days and wall-clock times are stored in a zone of their own, whatever the session's is. */
-  private static ZoneId zoneOfDays(RowPlan.ColumnPlan time, LaneSettings settings, ZoneId session) {
+  private static Optional<ZoneId> ownZone(RowPlan.ColumnPlan time, LaneSettings settings) {
     if (time.cast() != null && time.cast().isLocal()) {
-      return ZoneId.of(time.cast().type().zone());
+      return Optional.of(ZoneId.of(time.cast().type().zone()));
     }
     return switch (SparkType.of(time.source())) {
-      case DATE -> ZoneOffset.UTC;
+      case DATE -> Optional.of(ZoneOffset.UTC);
       case TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS ->
-          ZoneId.of(settings.options().get(SfOption.NTZ_ZONE));
-      default -> session;
+          Optional.of(ZoneId.of(settings.options().get(SfOption.NTZ_ZONE)));
+      default -> Optional.empty();
     };
   }
 }

@@ -25,8 +25,7 @@ record SfWriteBuilder(SfTable table, LogicalWriteInfo info, WritePlan plan, bool
 
   @Override
   public Write build() {
-    Replaced replaced =
-        overwrite ? OverwriteMode.of(table.options(), OverwriteMode.isDynamicSession()) : null;
+    Replaced replaced = overwrite ? OverwriteMode.ofFormat(table.options()) : null;
     SfWrite write = new SfWrite(table, info.queryId(), info.schema(), plan, replaced);
     if (table.options().isSet(SfOption.VERSION_COLUMN)) {
       return SinkException.raised(() -> VersionOrder.of(write, table, info, info.schema(), plan));

@@ -7,6 +7,7 @@ import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.state.WriteFailure;
@@ -36,7 +37,7 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
         LogContext.ofQuery(request.queryId(), name)
             .ignoring(request.options().ignoredWarnings())
             .open()) {
-      Checked checked = fallback.run(check, number);
+      Checked checked = CancellableWait.beforeChange(() -> fallback.run(check, number));
       if (!request.overwrites() && staging.run() == null) {
         CopiedIds.check(request, checked.settings());
       }

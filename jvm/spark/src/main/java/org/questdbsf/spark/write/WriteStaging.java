@@ -9,6 +9,7 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.driver.commit.StagedRun;
+import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -49,7 +50,7 @@ final class WriteStaging {
     Checked checked = first;
     if (staged == null) {
       if (first.settings().times() == null) { // the checks have not seen the table
-        checked = checkWithServer(first.settings());
+        checked = CancellableWait.beforeChange(() -> checkWithServer(first.settings()));
       }
       prepare(checked.settings());
     }

@@ -6,19 +6,15 @@ import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.refresh.Views;
+import org.questdbsf.staged.request.DayRules;
 import org.questdbsf.staged.request.DynamicMode;
-import org.questdbsf.staged.request.KeptDays;
-import org.questdbsf.staged.request.OtherDays;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.FreshIds;
@@ -27,7 +23,6 @@ import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
-import org.slf4j.Logger;
 
 /**
  * Commits an overwrite whose new rows are all in its temporary staging table: finds the time ranges
@@ -49,8 +44,6 @@ import org.slf4j.Logger;
  * <p>An instance serves one call of {@link #run}.
  */
 final class OverwriteCommit {
-  private static final Logger LOG = EscapingLogger.of(OverwriteCommit.class);
-
   private final CommitContext context;
   private final StagingSql db;
   private final TargetTable target;
@@ -98,7 +91,8 @@ final class OverwriteCommit {
     }
     Decision decision = lockAndPlan(checkedRowsToReplace(replaced), freshIds, isLikeTarget);
     if (replaced instanceof Replaced.All all && all.meantDays().isPresent()) {
-      warnOfOtherDays(new OtherDays(db, target.table(), all.meantDays().get()));
+      DynamicMode days = new DynamicMode(db, target.table(), all.meantDays().get());
+      new DayRules(days, outline(days)).checkStatic();
     }
     return carryOut(decision);
   }
@@ -116,18 +110,19 @@ final class OverwriteCommit {
   private Outcome replaceDaysWithNewRows(
       Replaced.Touched touched, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
-    DynamicMode dynamic = new DynamicMode(db, target.table(), touched);
-    String newRowsSql = rows.stagingFromClause(target.table(), staging.span());
-    List<Instant> outline = dynamic.outline(newRowsSql);
-    TimeRanges times = dynamic.times(outline);
+    DynamicMode days = new DynamicMode(db, target.table(), touched.zone());
+    List<Instant> outline = outline(days);
+    TimeRanges times = days.times(outline);
     Decision decision = lockAndPlan(RowSet.of(times), freshIds, isLikeTarget);
-    Outcome outcome = carryOut(decision);
-    if (!outcome.hasFailed()) {
-      long removedRows = decision.locked() == null ? 0 : decision.locked().oldRowCount();
-      warnOfUnchosenTimestamp(dynamic, times, removedRows);
-      warnOfKeptDays(new KeptDays(db, target.table(), touched.zone()), outline);
-    }
-    return outcome;
+    long removedRows = decision.locked() == null ? 0 : decision.locked().oldRowCount();
+    new DayRules(days, outline).checkDynamic(touched, times, removedRows);
+    return carryOut(decision);
+  }
+
+  private List<Instant> outline(DynamicMode days) throws SqlFailure, InterruptedException {
+    return rows.count() == 0
+        ? List.of()
+        : days.outline(rows.stagingFromClause(target.table(), staging.span()));
   }
 
   private Outcome carryOut(Decision decision) throws SqlFailure, InterruptedException {
@@ -201,50 +196,5 @@ final class OverwriteCommit {
                       .formatted(target.name(), String.join(" and ", lostWithOldTable))));
     }
     return outcome;
-  }
-
-  private void warnOfOtherDays(OtherDays others) throws InterruptedException {
-    try {
-      List<Instant> outline =
-          rows.count() == 0
-              ? List.of()
-              : others.outline(rows.stagingFromClause(target.table(), staging.span()));
-      others.warning(outline).ifPresent(context.notes());
-    } catch (SqlFailure | SfException e) { // the overwrite does not depend on the answer
-      WarningLog.warn(
-          LOG,
-          WarningCode.TABLE_NOT_CHECKED,
-          "Cannot tell which days the overwrite of table '{}' deletes: {}",
-          target.name(),
-          e.getMessage());
-    }
-  }
-
-  private void warnOfKeptDays(KeptDays kept, List<Instant> outline) {
-    try {
-      kept.warning(outline).ifPresent(context.notes());
-    } catch (SqlFailure | InterruptedException | SfException e) { // the write has succeeded
-      StagingSql.keepInterrupt(e);
-      WarningLog.warn(
-          LOG,
-          WarningCode.TABLE_NOT_CHECKED,
-          "Cannot tell which days table '{}' has kept: {}",
-          target.name(),
-          e.getMessage());
-    }
-  }
-
-  /** Warns if a dynamic overwrite took its days from a column that the user never chose. */
-  private void warnOfUnchosenTimestamp(DynamicMode dynamic, TimeRanges times, long removedRows) {
-    try {
-      dynamic.warning(times, removedRows).ifPresent(context.notes());
-    } catch (SqlFailure | InterruptedException | SfException e) { // the write has succeeded
-      WarningLog.warn(
-          LOG,
-          WarningCode.TABLE_NOT_CHECKED,
-          "Cannot tell who chose the time of table '{}': {}",
-          target.name(),
-          e.getMessage());
-    }
   }
 }

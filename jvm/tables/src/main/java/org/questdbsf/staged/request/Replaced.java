@@ -2,6 +2,7 @@ package org.questdbsf.staged.request;
 
 import java.time.ZoneId;
 import java.util.Optional;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.TimeRanges;
@@ -12,7 +13,7 @@ public sealed interface Replaced {
    * All rows of the table.
    *
    * @param meantDays the time zone in which days begin, if the statement reads as if it replaced
-   *     only the days of its rows; see {@link OtherDays}
+   *     only the days of its rows, and nobody has set the mode; see {@link DayRules}
    */
   record All(Optional<ZoneId> meantDays) implements Replaced {
     public All() {
@@ -31,23 +32,33 @@ public sealed interface Replaced {
    * partitions are shorter than a day, their length is used instead.
    *
    * @param zone the time zone in which days begin
+   * @param hasOwnZone whether the column holds dates or local times, so that its days do not depend
+   *     on the session
+   * @param allowed the {@link DayRules} that the user has lifted
    */
-  record Touched(ZoneId zone, Column column) implements Replaced {
-    public Touched in(ZoneId otherZone) {
-      return new Touched(otherZone, column);
+  record Touched(ZoneId zone, Column column, boolean hasOwnZone, Allowed allowed)
+      implements Replaced {
+    public Touched(ZoneId zone, Column column) {
+      this(zone, column, /* hasOwnZone= */ false, Allowed.NONE);
+    }
+
+    /** For a column whose dates or local times are stored in this zone. */
+    public Touched in(ZoneId ownZone) {
+      return new Touched(ownZone, column, /* hasOwnZone= */ true, allowed);
+    }
+
+    public Touched by(Column chosen) {
+      return new Touched(zone, chosen, hasOwnZone, allowed);
     }
   }
 
-  /**
-   * Who chose the timestamp column that defines the days of {@link Touched}. The write may warn if
-   * no user did.
-   */
+  /** Who chose the timestamp column that defines the days of {@link Touched}. */
   enum Column {
     /** The statement names the column. */
     NAMED,
     /** Whoever created the table, which is a user, or the connector's catalog by a guess. */
     OF_TABLE,
-    /** Nobody: the statement defines the table, and names no timestamp column. */
+    /** Perhaps nobody: the statement can create the table, and would not record its guess. */
     UNNAMED
   }
 

@@ -4,8 +4,8 @@
  *
  * <ul>
  *   <li>{@code TargetTable} is the target, and {@code StagingTables} names the temporary tables.
- *   <li>{@code Replaced} with {@code DynamicMode} says which old rows go. {@code KeptDays} and
- *       {@code OtherDays} warn if a user may have meant other rows.
+ *   <li>{@code Replaced} with {@code DynamicMode} says which old rows go. {@code DayRules}
+ *       rejects the write if the user may have meant other rows.
  *   <li>{@code LostUpdateCheck} guards rows that the write has read, with a {@code ReadMark}.
  *   <li>A {@code RowMerge} is what a MERGE or an UPDATE has computed from its {@code MergeReads}.
  *   <li>An {@code Obstacle} is a reason why the write cannot go on.

@@ -390,12 +390,6 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         .anyMatch(first -> (Long) first.get(0) <= after + 1);
   }
 
-  /** How long ago a writer last committed to a table; 0 if its log does not tell. */
-  public long millisSinceLastWrite(String table) throws SqlFailure, InterruptedException {
-    long last = sum(readAfterReplay(WalMetadata.lastWriteMicrosSql(table)));
-    return last == 0 ? 0 : Math.max(0, TimeUnit.MICROSECONDS.toMillis(nowMicros() - last));
-  }
-
   /** The number of transactions in a table's log; -1 if the table has no log. */
   public long transactionCount(String table) throws SqlFailure, InterruptedException {
     return WalMetadata.logged(sql, host, table);

@@ -5,6 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.runtime.Threads;
+import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.report.StagedStep;
 import org.questdbsf.staged.DefinedWrite;
@@ -64,7 +65,7 @@ public final class StagedRun {
     StagedRun run = new StagedRun(runs, write, operation);
     PlanLookup.whileRunning().ifPresent(run::watch);
     try {
-      run.prepared = write.prepare();
+      CancellableWait.beforeChange(() -> run.prepared = write.prepare());
     } catch (InterruptedException | RuntimeException e) {
       run.close();
       throw e;
@@ -137,7 +138,7 @@ public final class StagedRun {
 
   /** See {@link PreparedWrite#defineTable}. */
   public void defineTable(String statement) throws InterruptedException {
-    defined = prepared.defineTable(statement);
+    CancellableWait.beforeChange(() -> defined = prepared.defineTable(statement));
   }
 
   /** See {@link PreparedWrite#plan}. */
@@ -178,7 +179,7 @@ public final class StagedRun {
   /** From here on Spark commits or aborts the write, even if its statement cannot be watched. */
   public void open() throws InterruptedException {
     watch(() -> true);
-    open = planned.open();
+    CancellableWait.beforeChange(() -> open = planned.open());
   }
 
   /** Commits the write, and closes it. */
