@@ -18,6 +18,9 @@
  * HiddenIds} of the target, as {@code KeptIdsRule} does for an overwrite that reads its own table.
  * {@code CheckpointedReads} finds such a read behind a checkpoint.
  *
+ * <p>An {@code IdleJob} lets Spark cancel work on the driver, and a {@code CancellableWait} starts
+ * one for a step that turns out to be slow.
+ *
  * <p>Must not depend on: the packages that read and write, which implement its interfaces.
  */
 @org.questdbsf.Internal
