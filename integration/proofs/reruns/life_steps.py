@@ -392,7 +392,7 @@ class Script:
         )
 
     def _upsert(self, statement: str, changed: Callable[[], list[Reading]]) -> None:
-        """Runs a MERGE or an UPDATE, whose rows are known once the gaps are closed. Some lose their answer."""
+        """Runs a MERGE or an UPDATE, whose rows are known once the gaps are closed. Some cannot be confirmed."""
 
         def through(catalog: str) -> str:
             return f"spark.sql({statement.format(f'{catalog}.{self._table}')!r})"
@@ -407,7 +407,7 @@ class Script:
         self._has_statement_since_batch = True
         if rows and loses_answer:
             self._act.lines += [
-                "with failing('OUTCOME_UNKNOWN'), answer_lost():",
+                "with failing('FAILED_AFTER_COMMIT'), answer_lost():",
                 f"    {through('impatient')}",
                 "drop_staging_tables()",
             ]

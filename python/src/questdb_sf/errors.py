@@ -73,6 +73,7 @@ class ErrorCode(str, Enum):
     VERSION_MISMATCH = "VERSION_MISMATCH"
     OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN"
     ROWS_NOT_VISIBLE = "ROWS_NOT_VISIBLE"
+    FAILED_AFTER_COMMIT = "FAILED_AFTER_COMMIT"
 
     JAR_MISSING = "JAR_MISSING"
     JAVA_MISSING = "JAVA_MISSING"
@@ -178,6 +179,7 @@ class DeliveryError(QuestDBSfError):
             ErrorCode.ROWS_ABANDONED,
             ErrorCode.OUTCOME_UNKNOWN,
             ErrorCode.ROWS_NOT_VISIBLE,
+            ErrorCode.FAILED_AFTER_COMMIT,
             ErrorCode.QUERY_FAILED,
             ErrorCode.READ_INTERRUPTED,
         }

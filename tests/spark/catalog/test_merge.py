@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from questdb_sf.spark import failure
+from tests.harness.gateway import Gateway
 from tests.harness.spark import time_zone
 from tests.harness.warning_codes import logged
 
@@ -73,7 +74,7 @@ def test_a_merge_takes_the_first_clause_in_one_quiet_transaction(spark, server, 
 
 @pytest.mark.oldest_spark
 def test_each_rejection_changes_nothing(spark, server, table):
-    target = Target(spark, server, table, ", flag BOOLEAN", ", true")
+    target = Target(spark, server, table, ", flag BOOLEAN", ", true", mergeSchema="true")
     update, row = f"UPDATE {target.name} SET", f"({NOON}, 'a', 5)"
     insert = "WHEN NOT MATCHED THEN INSERT (ts, k, flag) VALUES (s.ts, s.k, true)"
     for statement, fact in {
@@ -85,8 +86,30 @@ def test_each_rejection_changes_nothing(spark, server, table):
         target.merge(row, f"{KEYS} WHEN NOT MATCHED BY SOURCE THEN UPDATE SET n = 0"): "BY SOURCE",
         target.merge(row): r"the source lacks \[flag\]",
         target.merge(row, f"ON t.n = s.n {insert}"): "has not matched",
+        target.merge(row, f"{KEYS} WHEN MATCHED THEN UPDATE SET n = length(input_file_name())"): (
+            r"USING \(SELECT \*, input_file_name\(\) AS file"
+        ),
+        f"MERGE INTO {target.name} t USING (SELECT *, 1 AS volts FROM {target.name}) s {KEYS} {UPSERT}": (
+            rf"ALTER TABLE {target.name} ADD COLUMNS \(volts INT\)"
+        ),
     }.items():
         target.assert_rejected(statement, fact)
+
+
+@pytest.mark.oldest_spark
+def test_a_merge_has_one_clock_and_reads_only_its_keys(spark, server, table):
+    with Gateway(server) as gateway:
+        columns = ", since TIMESTAMP, until TIMESTAMP"
+        target = Target(spark, server, table, columns, ", NULL, NULL", addr=gateway.addr)
+        spark.sql(
+            f"MERGE INTO {target.name} t USING (SELECT {NOON} ts, 'a' k, current_timestamp() since) s"
+            f" {KEYS} WHEN MATCHED THEN UPDATE SET since = s.since, until = now()"
+        )
+        [hashed] = [one for one in gateway.requests if 'INTO "questdb_sf_read_' in one]
+    assert "'a'" in hashed
+    [[since, until], _] = target.rows("since, until")
+    assert since is not None
+    assert since == until
 
 
 def test_an_update_keeps_each_other_value(spark, server, table, tmp_path):

@@ -149,8 +149,8 @@ public enum ErrorCode {
       "Create the table, set `create_table=on`, or correct the `table` option."),
   TABLE_MISMATCH(
       "The table's schema is incompatible with the rows, or the table lacks the required"
-          + " deduplication keys or designated timestamp. An overwrite or a `DELETE` also fails"
-          + " with this code if it conflicts with a concurrent writer.",
+          + " deduplication keys or designated timestamp. An overwrite, `DELETE`, `MERGE` or"
+          + " `UPDATE` also fails with this code if it conflicts with a concurrent writer.",
       "If the message names another writer, keep the schema and follow the message. Otherwise"
           + " change the table or the option that the message names. You can run an `ALTER TABLE`"
           + " with `questdb_sf.spark.execute` or `questdb-sf sql`. It takes effect only after the"
@@ -265,7 +265,13 @@ public enum ErrorCode {
           + " `check_files` found [files that a stream has skipped](sources.md#folders).",
       "Apply the fix that the message gives. Rows that wait on disk are kept, and the next run"
           + " sends them. After `execute` or `questdb-sf sql`, QuestDB has accepted the statement,"
-          + " so do not run it again.");
+          + " so do not run it again."),
+  FAILED_AFTER_COMMIT(
+      "QuestDB has committed all rows of a `MERGE` or an `UPDATE`, but a later step failed, or the"
+          + " statement may have [undone a concurrent write](merge.md#concurrent-writes).",
+      "Do not repeat the statement, because it would apply its changes twice. Fix the cause that"
+          + " the message names. A restarted stream repeats its micro-batch, so first make an"
+          + " additive merge [idempotent](merge.md#merge-in-a-stream).");
 
   private final String meaning;
   private final String advice;

@@ -263,8 +263,8 @@ public enum WarningCode {
   CONCURRENT_WRITE(
       Kind.LOSS,
       "Another job used the table while its rows were replaced, and rows of that job may be"
-          + " missing.",
-      "Check the time range or the table that the message names, and write any missing rows"
+          + " missing, or lack its changes.",
+      "Check the time range or the table that the message names, and write any such rows"
           + " again."),
   TABLE_CREATED_CONCURRENTLY(
       Kind.RISK,

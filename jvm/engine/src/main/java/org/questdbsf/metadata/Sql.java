@@ -58,4 +58,15 @@ public final class Sql {
   public static String literal(String value) {
     return "'" + value.replace("'", "''") + "'";
   }
+
+  /**
+   * A condition that is true, or else fails its statement. QuestDB's SQL cannot raise an error, so
+   * it compares a timestamp with text that cannot be parsed.
+   *
+   * @param marker that text, which the server quotes in its error
+   */
+  public static String failsIf(String condition, String marker) {
+    return "cast(0 AS timestamp) = CASE WHEN %s THEN %s ELSE '1970-01-01T00:00:00.000000Z' END"
+        .formatted(condition, literal(marker));
+  }
 }

@@ -304,18 +304,30 @@ public final class WalMetadata {
 
   /**
    * A subquery with one row, which fails its statement unless a table has applied a transaction.
-   * QuestDB's SQL cannot raise an error, so it compares a timestamp with text that cannot be
-   * parsed.
    *
-   * @param marker that text, which the server quotes in its error
+   * @param marker the text that the server quotes in its error
    */
   public static String failsUnlessAppliedSql(String table, long transaction, String marker) {
+    return "(SELECT 1 FROM %s LIMIT 1)"
+        .formatted(failsIf(table, "writerTxn < " + transaction, marker));
+  }
+
+  /**
+   * A subquery with one row, which fails its statement if a table's WAL goes beyond a transaction.
+   * It looks before it returns the row, and again when it is asked for the next. On the left of a
+   * cross join, that is after the last row of the right side.
+   *
+   * @param marker the text that the server quotes in its error
+   */
+  public static String failsAfterSql(String table, long transaction, String marker) {
+    return "(SELECT 1 FROM %1$s UNION ALL SELECT 1 FROM (SELECT count() n FROM %1$s) WHERE n > 1)"
+        .formatted(failsIf(table, "sequencerTxn > " + transaction, marker));
+  }
+
+  private static String failsIf(String table, String condition, String marker) {
     String isTable = "name = " + literal(table);
-    String epochOrInvalid =
-        "CASE WHEN %s AND writerTxn < %s THEN %s ELSE '1970-01-01T00:00:00.000000Z' END"
-            .formatted(isTable, transaction, literal(marker));
-    return "(SELECT 1 FROM wal_tables() WHERE %s AND cast(0 AS timestamp) = %s LIMIT 1)"
-        .formatted(isTable, epochOrInvalid);
+    return "wal_tables() WHERE %s AND %s"
+        .formatted(isTable, Sql.failsIf(isTable + " AND " + condition, marker));
   }
 
   /** Whether the server's error names the function behind {@link #POSITIONS}. */

@@ -82,14 +82,16 @@ public final class PreparedWrite {
    * As {@link #guardReadRows}, for one read of a MERGE or an UPDATE.
    *
    * @param read has a condition, for the rows that are about to be read
+   * @param isOfMatches whether the query reads these rows only to match them
    */
-  public void guardMergedRows(Replaced read, Map<String, Long> earlierReadTxnByTable)
+  public void guardMergedRows(
+      Replaced read, Map<String, Long> earlierReadTxnByTable, boolean isOfMatches)
       throws InterruptedException {
     CommitContext context = scope.context();
     RowSet rows = read.condition().orElseThrow();
     try {
       context.otherWrites().requireNoHalfFinishedWrite(context.target(), rows.times());
-      scope.mergeReads().add(rows, earlierReadTxnByTable);
+      scope.mergeReads().add(rows, earlierReadTxnByTable, isOfMatches);
     } catch (SqlFailure | InterruptedException | RuntimeException e) {
       scope.stop(e);
     }

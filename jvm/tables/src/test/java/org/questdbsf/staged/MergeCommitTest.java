@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
@@ -24,13 +26,16 @@ class MergeCommitTest extends WithDays {
   private static final String UPDATE = "'2026-01-12T05', 'a', 2, 'old'";
   private static final String NEW_ROW = "'2026-01-12T09', 'b', 2, 'new'";
 
+  private static final String LATE = "INSERT INTO {} VALUES ('2026-01-12T05', 'a', 7, 'late')";
+  private static final String OTHER_DAY = "INSERT INTO {} VALUES ('2026-01-10', 'a', 1, 'fed')";
+
   private Map<String, Long> kept = Map.of();
 
   /** Begins a merge that reads the third day. */
   private DrivenWrite reading() throws InterruptedException {
     DrivenWrite write = prepared(new Replaced.None());
     write.prepared().beginMerge();
-    write.prepared().guardMergedRows(new Replaced.Times(THIRD), Map.of());
+    write.prepared().guardMergedRows(new Replaced.Times(THIRD), Map.of(), true);
     return write;
   }
 
@@ -54,12 +59,23 @@ class MergeCommitTest extends WithDays {
     assertTrue(failure.detail().contains(fact), failure::detail);
   }
 
+  /** Lets a feed write just before each attempt, so that it leaves no pause. */
+  private void beforeEachInsert(UnaryOperator<String> writeOfFeed) {
+    gateway.rule =
+        statement -> {
+          if (statement.contains(INSERT)) {
+            sql(writeOfFeed.apply(statement));
+          }
+          return null;
+        };
+  }
+
   @Test
   void itIsOneTransactionBesideAFeed() throws Exception {
     create(KEYS);
     DrivenWrite write = reading();
-    sql("INSERT INTO {} VALUES ('2026-01-12T08:30', 'a', 1, 'in an hour without updates')");
-    onceBefore(INSERT, () -> sql("INSERT INTO {} VALUES ('2026-01-15', 'a', 1, 'later')"));
+    sql("INSERT INTO {} VALUES ('2026-01-12T05', 'c', 1, 'another key of the same time')");
+    onceBefore(INSERT, () -> sql("INSERT INTO {} VALUES ('2026-01-12T06', 'a', 2, 'upserted')"));
     merge(write, 1, UPDATE, NEW_ROW);
     assertSum(125);
     assertEquals(4L, value("SELECT sequencerTxn FROM wal_tables() WHERE name = '{}'"));
@@ -99,11 +115,13 @@ class MergeCommitTest extends WithDays {
   }
 
   @Test
-  void aChangeOfAMatchedRowIsAConflictAfterEitherRead() throws Exception {
+  void aChangeOfWhatTheSourceHasReadIsAConflict() throws Exception {
     create(KEYS);
-    DrivenWrite write = reading();
+    DrivenWrite write = prepared(new Replaced.None());
+    write.prepared().beginMerge();
+    write.prepared().guardMergedRows(new Replaced.Times(THIRD), Map.of(), false);
     sql("INSERT INTO {} VALUES ('2026-01-12T05', 'a', 1, 'corrected')");
-    write.prepared().guardMergedRows(new Replaced.Times(THIRD), Map.of());
+    write.prepared().guardMergedRows(new Replaced.Times(THIRD), Map.of(), true);
     assertEnds(
         ErrorCode.TABLE_MISMATCH,
         TargetState.UNCHANGED,
@@ -112,15 +130,89 @@ class MergeCommitTest extends WithDays {
     assertSum(120);
   }
 
-  @Test
-  void aChangeAtTheLastMomentIsReported() throws Exception {
+  @ParameterizedTest
+  @CsvSource({
+    "2026-01-12T05, a, false, 126",
+    "2026-01-12T05, a, true, 126",
+    "2026-01-12T09, b, false, 127",
+    "2026-01-12T09, b, true, 127"
+  })
+  void aWriteOfOneOfItsKeysIsAConflict(String time, String key, boolean isLate, int sum)
+      throws Exception {
     create(KEYS);
-    onceBefore(INSERT, () -> sql("INSERT INTO {} VALUES ('2026-01-12T05', 'a', 7, 'late')"));
+    DrivenWrite write = reading();
+    String other = "INSERT INTO {} VALUES ('%s', '%s', 7, 'other')".formatted(time, key);
+    if (isLate) { // after the checks of a table that is known to have a feed
+      sql(OTHER_DAY);
+      onceBefore(INSERT, () -> sql(other));
+    } else {
+      sql(other);
+    }
     assertEnds(
         ErrorCode.TABLE_MISMATCH,
-        TargetState.REPLACED,
-        "send those rows again",
+        TargetState.UNCHANGED,
+        "changed a row that this MERGE would replace",
+        () -> merge(write, 1, UPDATE, NEW_ROW));
+    assertSum(sum);
+  }
+
+  @Test
+  void theFirstWriteToAQuietTableIsNoticedAtTheLastMoment() throws Exception {
+    create(KEYS);
+    onceBefore(INSERT, () -> sql(LATE));
+    assertEnds(
+        ErrorCode.TABLE_MISMATCH,
+        TargetState.UNCHANGED,
+        "Run the write again",
         () -> merge(reading(), 1, UPDATE));
+    assertSum(126);
+  }
+
+  @Test
+  void withoutAPauseTheInsertStillComparesTheMatchedRows() throws Exception {
+    create(KEYS);
+    beforeEachInsert(insert -> insert.contains("sequencerTxn") ? OTHER_DAY : LATE);
+    assertEnds(
+        ErrorCode.TABLE_MISMATCH,
+        TargetState.UNCHANGED,
+        "changed a row that this MERGE would replace",
+        () -> merge(reading(), 1, UPDATE));
+    assertSum(126);
+  }
+
+  @Test
+  void withoutAPauseAnUpsertingFeedCausesAWarning() throws Exception {
+    create(KEYS);
+    beforeEachInsert(insert -> OTHER_DAY);
+    merge(reading(), 1, UPDATE);
+    assertSum(121);
+    assertWarned(WarningCode.CONCURRENT_WRITE, "MERGE on table '{}' has succeeded");
+  }
+
+  @Test
+  void aSuspectedLossAfterTheCommitAdvisesNoRerun() throws Exception {
+    create(KEYS);
+    String append = "INSERT INTO {} VALUES (now(), 'a', 0, 'fed')";
+    beforeEachInsert(insert -> insert.contains("sequencerTxn") ? append : OTHER_DAY);
+    assertEnds(
+        ErrorCode.FAILED_AFTER_COMMIT,
+        TargetState.REPLACED,
+        "so do not repeat it. However, another writer",
+        () -> merge(reading(), 1, UPDATE));
+    assertSum(121);
+  }
+
+  @Test
+  void aFailedCheckAfterTheCommitAdvisesNoRerun() throws Exception {
+    create(KEYS);
+    String count = "count() FROM \"%s\"".formatted(table);
+    onceBefore(INSERT, () -> gateway.answer(count, Answer.error(400, "out of memory")));
+    assertEnds(
+        ErrorCode.FAILED_AFTER_COMMIT,
+        TargetState.REPLACED,
+        "so do not repeat it. However, a later step failed",
+        () -> merge(reading(), 1, UPDATE));
+    assertEquals(121L, sumOf(""));
   }
 
   @Test

@@ -360,6 +360,17 @@ public final class CatalogTable
   }
 
   @Override
+  public boolean addsColumns() {
+    SfOptions all = SinkException.raised(() -> options.forWrite(table.name(), Map.of(), false));
+    return all.isSet(SfOption.NEW_COLUMNS) && all.is(SfOption.NEW_COLUMNS, "add");
+  }
+
+  @Override
+  public String nameInSql() {
+    return TableNames.shown(cached.catalog(), table.name());
+  }
+
+  @Override
   public Runnable prepare(RowChange change) {
     return SinkException.raised(
         () -> {

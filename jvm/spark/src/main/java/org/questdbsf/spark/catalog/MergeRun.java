@@ -134,7 +134,10 @@ final class MergeRun implements Runnable {
   private void guard(StagedRun run, RowChange.Query query) {
     if (change.updates()) {
       OwnReads reads = new OwnReads(query.reads(), table.name(), read::servers);
-      Replacement.run(catalog, table.name(), () -> reads.guardMerged(run.prepared(), query::scans));
+      Replacement.run(
+          catalog,
+          table.name(),
+          () -> reads.guardMerged(run.prepared(), query::scans, query.matches()));
     }
   }
 

@@ -89,6 +89,7 @@ public interface SinkException extends SparkThrowable {
       case CONNECT_FAILED -> "08001";
       case OUTAGE_BUDGET_EXHAUSTED, READ_INTERRUPTED -> "08006";
       case ROWS_ABANDONED, OUTCOME_UNKNOWN, ROWS_NOT_VISIBLE -> "08007";
+      case FAILED_AFTER_COMMIT -> "58000"; // not class 40, which clients retry
       case PROTOCOL_VIOLATION -> "08P01";
       case SERVER_REJECTED, POISON_FRAME, QUERY_FAILED -> "58000";
       case TABLE_MISSING -> "42P01";

@@ -11,6 +11,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.Alias;
 import org.apache.spark.sql.catalyst.expressions.And;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.expressions.EqualNullSafe;
@@ -23,16 +24,22 @@ import org.apache.spark.sql.catalyst.expressions.LessThanOrEqual;
 import org.apache.spark.sql.catalyst.expressions.Literal;
 import org.apache.spark.sql.catalyst.expressions.Or;
 import org.apache.spark.sql.catalyst.expressions.SubqueryExpression;
+import org.apache.spark.sql.catalyst.plans.LeftSemi$;
+import org.apache.spark.sql.catalyst.plans.logical.Filter;
+import org.apache.spark.sql.catalyst.plans.logical.Join;
+import org.apache.spark.sql.catalyst.plans.logical.JoinHint;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.ArrayType;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.IntegralType;
+import scala.Option;
 
 /**
  * Finds a filter for the target of a MERGE that keeps every row which ON can match, so that QuestDB
- * returns few others. It takes the source's values for a column that ON equates: the timestamp if
- * possible, or else the first.
+ * returns few others. It lists the source's values for each column that ON equates. If there are
+ * too many, it takes their ranges for the timestamp and for integers.
  *
  * @param source is materialized
  * @param sourceRows how many rows that has
@@ -49,15 +56,26 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
   /** Both ends are included, and are in Spark's own form of the column's type. */
   record Range(Number first, Number last) {}
 
-  /** Returns empty if ON gives no useful filter. */
-  Optional<Expression> of(Expression on, LogicalPlan target, Attribute time) {
+  /** The target's rows that pass the filter. */
+  LogicalPlan candidates(Expression on, LogicalPlan target, Attribute time) {
     List<Equation> equations = equationsIn(on, target).toList();
-    Optional<Equation> ofTime =
-        equations.stream().filter(one -> one.column.semanticEquals(time)).findFirst();
-    return ofTime
-        .or(() -> equations.stream().findFirst())
-        .flatMap(this::listed)
-        .or(() -> ofTime.flatMap(this::ranged));
+    List<Optional<Expression>> lists = listed(equations);
+    boolean isNarrow = !lists.isEmpty() && lists.stream().allMatch(Optional::isPresent);
+    LogicalPlan rows = target;
+    for (int i = 0; i < equations.size(); i++) {
+      Equation equation = equations.get(i);
+      boolean isTime = equation.column.semanticEquals(time);
+      Optional<Expression> bound =
+          lists.get(i).or(() -> isTime ? ranged(equation) : spanned(equation));
+      if (bound.isPresent()) {
+        rows = new Filter(bound.get(), rows);
+        isNarrow |= isTime;
+      }
+    }
+    // The semi-join keeps the outer join from shuffling the whole table.
+    return isNarrow
+        ? rows
+        : new Join(rows, source, LeftSemi$.MODULE$, Option.apply(on), JoinHint.NONE());
   }
 
   private Stream<Equation> equationsIn(Expression part, LogicalPlan target) {
@@ -87,17 +105,32 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
     return Plans.rows(session, Plans.project(List.of(Plans.alias(equation.value, "k")), source));
   }
 
-  private Optional<Expression> listed(Equation equation) {
-    DataType type = equation.value.dataType();
-    Dataset<Row> all = valuesOf(equation);
-    // A few rows are not worth the shuffle.
-    InternalRow[] rows =
-        Sessions.rowsOf(sourceRows > MAX_VALUES ? all.distinct().limit(MAX_VALUES + 1) : all);
+  private InternalRow[] distinctValuesOf(Equation equation) {
+    return Sessions.rowsOf(valuesOf(equation).distinct().limit(MAX_VALUES + 1));
+  }
+
+  /** A list for each equation, unless it has too many values. */
+  private List<Optional<Expression>> listed(List<Equation> equations) {
+    if (equations.isEmpty() || sourceRows > MAX_VALUES) {
+      return equations.stream()
+          .map(one -> listed(one, distinctValuesOf(one), 0))
+          .toList();
+    }
+    // A few rows are not worth a job with a shuffle for each column.
+    List<Alias> values = equations.stream().map(one -> Plans.alias(one.value, "k")).toList();
+    InternalRow[] rows = Sessions.rowsOf(Plans.rows(session, Plans.project(values, source)));
+    return IntStream.range(0, equations.size())
+        .mapToObj(i -> listed(equations.get(i), rows, i))
+        .toList();
+  }
+
+  private static Optional<Expression> listed(Equation equation, InternalRow[] rows, int at) {
     if (rows.length > MAX_VALUES) {
       return Optional.empty();
     }
+    DataType type = equation.value.dataType();
     List<Object> values =
-        Stream.of(rows).map(row -> row.isNullAt(0) ? null : row.get(0, type)).distinct().toList();
+        Stream.of(rows).map(row -> row.isNullAt(at) ? null : row.get(at, type)).distinct().toList();
     List<Literal> literals =
         values.stream().filter(Objects::nonNull).map(value -> new Literal(value, type)).toList();
     Expression listed =
@@ -106,6 +139,25 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
             : Plans.construct(In.class, equation.column, Scala.sequence(literals));
     boolean needsNulls = equation.matchesNull && literals.size() < values.size();
     return Optional.of(needsNulls ? new Or(listed, new IsNull(equation.column)) : listed);
+  }
+
+  /** From the least value to the greatest; empty unless they are integers. */
+  private Optional<Expression> spanned(Equation equation) {
+    DataType type = equation.value.dataType();
+    if (!(type instanceof IntegralType)) {
+      return Optional.empty();
+    }
+    InternalRow ends = Sessions.onlyRow(valuesOf(equation).selectExpr("min(k)", "max(k)"));
+    Expression span =
+        within(equation, new Range((Number) ends.get(0, type), (Number) ends.get(1, type)));
+    return Optional.of(equation.matchesNull ? new Or(span, new IsNull(equation.column)) : span);
+  }
+
+  private static Expression within(Equation equation, Range range) {
+    DataType type = equation.value.dataType();
+    return new And(
+        new GreaterThanOrEqual(equation.column, new Literal(range.first, type)),
+        new LessThanOrEqual(equation.column, new Literal(range.last, type)));
   }
 
   /** The first and the last timestamp of each hour. A designated timestamp is never null. */
@@ -128,13 +180,7 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
       }
       ranges.add(new Range(first, last));
     }
-    return fewer(ranges, MAX_RANGES).stream()
-        .<Expression>map(
-            range ->
-                new And(
-                    new GreaterThanOrEqual(equation.column, new Literal(range.first, type)),
-                    new LessThanOrEqual(equation.column, new Literal(range.last, type))))
-        .reduce(Or::new);
+    return fewer(ranges, MAX_RANGES).stream().map(range -> within(equation, range)).reduce(Or::new);
   }
 
   /** Covers the ranges with at most so many, by closing the narrowest gaps. */

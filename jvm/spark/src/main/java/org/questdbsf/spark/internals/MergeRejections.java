@@ -2,8 +2,12 @@ package org.questdbsf.spark.internals;
 
 import java.time.ZoneId;
 import java.util.List;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.IntegralType;
+import org.apache.spark.sql.types.StructField;
 
 /**
  * Words why a MERGE or an UPDATE cannot run. Programs catch these errors and fall back to an
@@ -70,6 +74,29 @@ public record MergeRejections(String statement, WriteTarget table) {
         "schema evolution is not supported",
         "Add the new columns with ALTER TABLE ... ADD COLUMN, and remove WITH SCHEMA EVOLUTION or"
             + " withSchemaEvolution().");
+  }
+
+  /** Without mergeSchema or autoMerge, a star ignores such columns, as in Delta Lake. */
+  RuntimeException newInSource(String nameInSql, List<Attribute> columns) {
+    return of(
+        ("mergeSchema, new_columns=add or autoMerge is set, but SET * and INSERT * cannot add the"
+                + " source's new columns %s")
+            .formatted(columns.stream().map(Attribute::name).toList()),
+        ("Add the new columns with ALTER TABLE %s ADD COLUMNS (%s). To ignore them, list the other"
+                + " columns in place of the star.")
+            .formatted(
+                nameInSql,
+                columns.stream()
+                    .map(one -> DataTypes.createStructField(one.name(), one.dataType(), true))
+                    .map(StructField::toDDL)
+                    .collect(Collectors.joining(", "))));
+  }
+
+  RuntimeException fileFunction(String name) {
+    return of(
+        "%s() has no file to describe outside the source of a MERGE".formatted(name),
+        "Select it there, as in USING (SELECT *, %s() AS file FROM ...) s, and refer to s.file."
+            .formatted(name));
   }
 
   RuntimeException missingInSource(List<String> columns) {

@@ -4,4 +4,10 @@ package org.questdbsf.spark.internals;
 public interface MergeTarget extends WriteTarget {
   /** Rejects a statement that cannot work, or returns what runs it. Reads and changes no row. */
   Runnable prepare(RowChange change);
+
+  /** Whether the catalog lets an append add columns, as with {@code mergeSchema}. */
+  boolean addsColumns();
+
+  /** The table's full name for Spark's parser. */
+  String nameInSql();
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
@@ -19,7 +19,6 @@ import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.plans.Inner$;
 import org.apache.spark.sql.catalyst.plans.JoinType;
 import org.apache.spark.sql.catalyst.plans.LeftOuter$;
-import org.apache.spark.sql.catalyst.plans.LeftSemi$;
 import org.apache.spark.sql.catalyst.plans.logical.AppendData$;
 import org.apache.spark.sql.catalyst.plans.logical.Filter;
 import org.apache.spark.sql.catalyst.plans.logical.Join;
@@ -58,10 +57,15 @@ public final class RowChange {
       List<String> alterable,
       LocalZones zones) {}
 
-  /** A query of the statement that is about to run. Its reads are empty if they are unknown. */
-  public record Query(Dataset<Row> rows) {
+  /**
+   * A query of the statement that is about to run. Its reads are empty if they are unknown.
+   *
+   * @param written its plan before the {@link StatementClock} has put in any cached rows
+   * @param matches false for the source of a MERGE
+   */
+  public record Query(Dataset<Row> rows, LogicalPlan written, boolean matches) {
     public Optional<List<QuestDbRead>> reads() {
-      return Lineage.of(rows.sparkSession(), rows.queryExecution().analyzed(), () -> rows);
+      return Lineage.of(rows.sparkSession(), written, () -> rows);
     }
 
     /** The reads, with the filters that Spark has pushed into them. */
@@ -106,24 +110,23 @@ public final class RowChange {
   }
 
   private final SparkSession session;
+  private final LogicalPlan plan;
   private final LogicalPlan statement;
   private final DataSourceV2Relation target;
-  private final UnaryOperator<LogicalPlan> inScope;
   private final MergeRejections rejections;
   private final List<Attribute> columns;
   private final List<Clause> clauses;
 
-  /** Takes what puts a plan below the statement's common table expressions. */
+  /** Takes the statement with its common table expressions. */
   RowChange(
       SparkSession session,
-      LogicalPlan statement,
+      LogicalPlan plan,
       DataSourceV2Relation target,
-      UnaryOperator<LogicalPlan> inScope,
       MergeRejections rejections) {
     this.session = session;
-    this.statement = statement;
+    this.plan = plan;
+    this.statement = RowChangeRule.statementOf(plan);
     this.target = target;
-    this.inScope = inScope;
     this.rejections = rejections;
     this.columns = Trees.output(target);
     this.clauses =
@@ -167,6 +170,19 @@ public final class RowChange {
    * @param beforeEach is called just before each query that may read the target
    */
   public Result compute(Table stored, Columns facts, Consumer<Query> beforeEach) {
+    LogicalPlan source =
+        statement instanceof MergeIntoTable merge
+            ? RowChangeRule.inScope(plan, merge.sourceTable())
+            : null;
+    StatementClock now = new StatementClock(plan, source).stopped(session);
+    Supplier<Query> ofSource =
+        () -> new Query(Plans.rows(session, now.source()), source, /* matches= */ false);
+    return new RowChange(session, now.statement(), target, rejections)
+        .computeWith(ofSource, stored, facts, beforeEach);
+  }
+
+  private Result computeWith(
+      Supplier<Query> ofSource, Table stored, Columns facts, Consumer<Query> beforeEach) {
     Attribute time = columns.stream().filter(c -> c.name().equals(facts.time())).toList().get(0);
     Expression on =
         statement instanceof MergeIntoTable into ? into.mergeCondition() : Plans.truth(true);
@@ -177,16 +193,15 @@ public final class RowChange {
       return computeFrom(rows, time, times, facts, beforeEach);
     }
     // The source is used several times, and may give other rows each time.
-    try (Materialized source = materialized(merge.sourceTable(), beforeEach)) {
+    try (Materialized source = materialized(ofSource.get(), beforeEach)) {
       LogicalPlan rows = joined(merge, times.on(), source, over(stored), time);
       return computeFrom(rows, time, times, facts, beforeEach);
     }
   }
 
-  private Materialized materialized(LogicalPlan query, Consumer<Query> beforeEach) {
-    Dataset<Row> rows = Plans.rows(session, inScope.apply(query));
-    beforeEach.accept(new Query(rows));
-    return new Materialized(rows);
+  private static Materialized materialized(Query query, Consumer<Query> beforeEach) {
+    beforeEach.accept(query);
+    return new Materialized(query.rows());
   }
 
   /** The source's rows, each with the stored rows that it matches. */
@@ -200,11 +215,7 @@ public final class RowChange {
     LogicalPlan source = withColumnsOf(merge.sourceTable(), rows.plan());
     Option<Expression> on = Option.apply(condition);
     LogicalPlan candidates =
-        new MatchBounds(session, source, count)
-            .of(condition, stored, time)
-            .<LogicalPlan>map(bound -> new Filter(bound, stored))
-            // This keeps the outer join from shuffling the whole table.
-            .orElseGet(() -> new Join(stored, source, LeftSemi$.MODULE$, on, JoinHint.NONE()));
+        new MatchBounds(session, source, count).candidates(condition, stored, time);
     boolean inserts = !clauses.stream().allMatch(Clause::updates);
     JoinType type = inserts ? LeftOuter$.MODULE$ : Inner$.MODULE$;
     return new Join(source, candidates, type, on, JoinHint.NONE());
@@ -229,7 +240,9 @@ public final class RowChange {
       Columns facts,
       Consumer<Query> beforeEach) {
     ChangedRows changed = new ChangedRows(columns, facts, rejections, times);
-    Materialized rows = materialized(changed.plan(input, times.clauses(), time), beforeEach);
+    LogicalPlan query = RowChangeRule.inScope(plan, changed.plan(input, times.clauses(), time));
+    Materialized rows =
+        materialized(new Query(Plans.rows(session, query), query, /* matches= */ true), beforeEach);
     Result result = null;
     try {
       result = new Result(rows, count(rows, changed, facts.alterable()));

@@ -3,11 +3,13 @@ package org.questdbsf.spark.internals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.InputFileBlockLength;
+import org.apache.spark.sql.catalyst.expressions.InputFileBlockStart;
+import org.apache.spark.sql.catalyst.expressions.InputFileName;
 import org.apache.spark.sql.catalyst.plans.logical.DeleteAction;
 import org.apache.spark.sql.catalyst.plans.logical.Filter;
 import org.apache.spark.sql.catalyst.plans.logical.InsertStarAction;
@@ -34,6 +36,8 @@ import org.questdbsf.qwp.Names;
  * command once Spark has resolved the names and stars.
  */
 final class RowChangeRule {
+  private static final String AUTO_MERGE = "spark.databricks.delta.schema.autoMerge.enabled";
+
   private RowChangeRule() {}
 
   /** Spark's only command that Java can supply for both versions of Scala. */
@@ -51,7 +55,7 @@ final class RowChangeRule {
   }
 
   static LogicalPlan apply(SparkSession session, LogicalPlan plan) {
-    LogicalPlan statement = plan instanceof WithCTE with ? with.plan() : plan;
+    LogicalPlan statement = statementOf(plan);
     if (!(statement instanceof MergeIntoTable || statement instanceof UpdateTable)) {
       return plan;
     }
@@ -68,14 +72,12 @@ final class RowChangeRule {
       throw rejections.notOfCatalog();
     }
     rejectByForm(statement, rejections);
-    UnaryOperator<LogicalPlan> inScope =
-        part -> plan == statement ? part : Trees.replacing(plan, statement, part);
     if (!(target instanceof Filter)) {
       LogicalPlan withIds = HiddenIds.shown(target); // a changed row must keep its ID
-      LogicalPlan ready = readyForStars(statement, withIds, rejections);
+      LogicalPlan ready = readyForStars(session, statement, withIds, mergeTarget, rejections);
       return ready == null
           ? plan
-          : inScope.apply(Trees.replacing(ready, target, new Filter(Plans.truth(true), withIds)));
+          : inScope(plan, Trees.replacing(ready, target, new Filter(Plans.truth(true), withIds)));
     }
     // Spark adds a metadata column to the source only in the round after it has resolved the name.
     if (!plan.resolved()
@@ -83,13 +85,36 @@ final class RowChangeRule {
             .anyMatch(HiddenIds::isId)) {
       return plan;
     }
-    Runnable run =
-        mergeTarget.prepare(new RowChange(session, statement, relation, inScope, rejections));
+    rejectFileFunctions(statement, rejections);
+    Runnable run = mergeTarget.prepare(new RowChange(session, plan, relation, rejections));
     return Plans.construct(
         ExternalCommandExecutor.class,
         new Command(run),
         "%s %s, as one upsert".formatted(rejections.statement(), mergeTarget.name()),
         Scala.emptyMap());
+  }
+
+  static LogicalPlan statementOf(LogicalPlan plan) {
+    return plan instanceof WithCTE with ? with.plan() : plan;
+  }
+
+  /** Puts a part in the place of a plan's statement, below its common table expressions. */
+  static LogicalPlan inScope(LogicalPlan plan, LogicalPlan part) {
+    return plan instanceof WithCTE with ? Trees.replacing(plan, with.plan(), part) : part;
+  }
+
+  /** The clauses see the materialized source, whose rows have no file. */
+  private static void rejectFileFunctions(LogicalPlan statement, MergeRejections rejections) {
+    Trees.mapExpressions(
+        statement,
+        part -> {
+          if (part instanceof InputFileName
+              || part instanceof InputFileBlockStart
+              || part instanceof InputFileBlockLength) {
+            throw rejections.fileFunction(part.prettyName());
+          }
+          return part;
+        });
   }
 
   /** A view's own filter lies below the view's node, so any that this meets is the rule's. */
@@ -132,7 +157,11 @@ final class RowChangeRule {
    * the source's columns are unknown.
    */
   private static LogicalPlan readyForStars(
-      LogicalPlan statement, LogicalPlan target, MergeRejections rejections) {
+      SparkSession session,
+      LogicalPlan statement,
+      LogicalPlan target,
+      MergeTarget table,
+      MergeRejections rejections) {
     if (!(statement instanceof MergeIntoTable merge)
         || actionsOf(merge).stream()
             .noneMatch(one -> one instanceof UpdateStarAction || one instanceof InsertStarAction)) {
@@ -151,6 +180,14 @@ final class RowChangeRule {
             && missing.removeIf(Names.ROW_ID::equalsIgnoreCase);
     if (!missing.isEmpty()) {
       throw rejections.missingInSource(missing);
+    }
+    List<String> stored = Trees.output(target).stream().map(c -> Names.fold(c.name())).toList();
+    List<Attribute> extra =
+        Trees.output(source).stream().filter(c -> !stored.contains(Names.fold(c.name()))).toList();
+    if (!extra.isEmpty()
+        && (Boolean.parseBoolean(session.conf().get(AUTO_MERGE, "false").strip())
+            || table.addsColumns())) {
+      throw rejections.newInSource(table.nameInSql(), extra);
     }
     if (!needsIds) {
       return statement;

@@ -16,6 +16,7 @@
  * <p>{@code RowChangeRule} turns a MERGE or an UPDATE into a {@code RowChange}, which reads the
  * target within its {@code MatchBounds}, and computes the {@code ChangedRows}. It shows the {@code
  * HiddenIds} of the target, as {@code KeptIdsRule} does for an overwrite that reads its own table.
+ * The {@code StatementClock} gives all its queries one current time.
  *
  * <p>Must not depend on: the packages that read and write, which implement its interfaces.
  */

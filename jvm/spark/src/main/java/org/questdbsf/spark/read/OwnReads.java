@@ -167,8 +167,10 @@ public final class OwnReads {
    * filter, so that the other rows of its times cost nothing, and are no conflict.
    *
    * @param scans gives the query's reads, with the filters that Spark has pushed into them
+   * @param matches whether the query is the one that finds the matched rows
    */
-  public void guardMerged(PreparedWrite write, Supplier<Optional<List<QuestDbRead>>> scans)
+  public void guardMerged(
+      PreparedWrite write, Supplier<Optional<List<QuestDbRead>>> scans, boolean matches)
       throws InterruptedException {
     if (!mayExist()) {
       return;
@@ -180,7 +182,8 @@ public final class OwnReads {
         isOneScan
             ? ((ReadScan) direct.get(0)).storedRows()
             : new Replaced.Times(times(table, scans)),
-        earlierReads(table));
+        earlierReads(table),
+        matches && isOneScan);
   }
 
   private Map<String, Long> earlierReads(String table) {

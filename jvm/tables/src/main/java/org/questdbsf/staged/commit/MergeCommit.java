@@ -1,25 +1,22 @@
 package org.questdbsf.staged.commit;
 
 import java.util.Map;
+import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
-import org.questdbsf.staged.ending.Outcome.Change;
-import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.request.BeforeImage;
 import org.questdbsf.staged.request.MergeReads;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.RowMerge;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.KeyCover;
+import org.questdbsf.staged.rows.MatchedRows;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.ReplacedRows;
-import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.LogWindow;
-import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -65,14 +62,13 @@ public final class MergeCommit {
     staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
 
     context.steps().accept("comparing the new rows with the table");
-    LogWindow window = new LogWindow(db, table, reads.atStart());
-    long oldRows = db.count(table, times);
-    requireReplacesUpdatedRows(ReplacedRows.find(keys, times, merge.keptValues().keySet()), times);
-    staging.checks(rows).requireAllStillStaged();
-
-    context.steps().accept("upserting rows");
-    context.hold().begin();
-    return upsert(new RowCopy(db, rows, table, context.names().claimTable()), window, oldRows);
+    MatchedRows matched = MatchedRows.of(keys, times);
+    MergeUpsert.Check check =
+        () -> {
+          requireReplacesUpdatedRows(matched);
+          staging.checks(rows).requireAllStillStaged();
+        };
+    return new MergeUpsert(context, merge, matched).run(reads.atStart(), check);
   }
 
   private void requireAllAndDistinct(Committed sent, KeyCover keys, TimeRanges times)
@@ -99,11 +95,16 @@ public final class MergeCommit {
     }
   }
 
-  private void requireReplacesUpdatedRows(ReplacedRows replaced, TimeRanges times)
+  private void requireReplacesUpdatedRows(MatchedRows matched)
       throws SqlFailure, InterruptedException {
+    ReplacedRows replaced = ReplacedRows.find(matched, merge.keptValues().keySet());
+    Optional<BeforeImage> image = reads.imageToCompare();
+    if (image.isPresent() && matched.differFrom(image.get(), merge.updates(), replaced.count())) {
+      throw merge.conflict();
+    }
     boolean isAsComputed = replaced.count() == merge.updates();
     // A change of inserted times alone undoes nothing, so a feed may go on there.
-    reads.requireUnchanged(isAsComputed ? replaced.times() : times);
+    reads.requireUnchanged(isAsComputed ? replaced.times() : matched.span());
     if (replaced.count() < merge.updates()) {
       throw wouldAlter("one of the keys " + table.dedupKeys());
     }
@@ -133,28 +134,5 @@ public final class MergeCommit {
             ErrorCode.SPARK_UNSUPPORTED,
             "Cannot run %s on table '%s': %s".formatted(merge.statement(), table.name(), why))
         .advising(advice);
-  }
-
-  private Outcome upsert(RowCopy copy, LogWindow window, long oldRows) {
-    TimeRanges times = staging.span();
-    Change change = new Change.Merge(merge.statement(), RowSet.of(times), merge.rows());
-    try {
-      try {
-        copy.send(TimeRanges.all());
-      } catch (SfException unsent) {
-        return Outcome.stopped(unsent);
-      } catch (SqlFailure e) {
-        return e.mayHaveRun() ? new Outcome(TargetState.UNKNOWN, change, e) : Outcome.stopped(e);
-      }
-      LogWindow.Interference others =
-          window.afterUpsert(times, oldRows, merge.rows(), merge.updates());
-      copy.requireNoneMissing(RowSet.of(times), db.count(table, times));
-      // Old rows stand in the place of lost ones, so the table's count cannot show these losses.
-      copy.rows().requireAllStillStaged(db, table);
-      copy.requireLogged(window.lastTransactionAtCheck());
-      return WriterWatch.outcome(context.otherWriters(), db, change, others, times);
-    } catch (SqlFailure | InterruptedException | RuntimeException e) {
-      return new Outcome(TargetState.UNKNOWN, change, e);
-    }
   }
 }

@@ -178,15 +178,6 @@ final class WriterWatch {
 
   /** The outcome of a complete change. A conflict fails it, and one that is possible warns. */
   Outcome outcome(Change change, Interference interference, TimeRanges watched) {
-    return outcome(others, db, change, interference, watched);
-  }
-
-  static Outcome outcome(
-      OtherWriters others,
-      StagingSql db,
-      Change change,
-      Interference interference,
-      TimeRanges watched) {
     // Time ranges print as "from <start> to before <end>".
     if (interference == Interference.CONFLICT) {
       String reason =

@@ -150,6 +150,8 @@ public record Ending(
             || change instanceof Change.Merge;
     if (lostLock) {
       return ErrorCode.TABLE_MISMATCH;
+    } else if (outcome.state() == TargetState.REPLACED && change instanceof Change.Merge) {
+      return ErrorCode.FAILED_AFTER_COMMIT;
     } else if (outcome.state() == TargetState.UNKNOWN && repeatMayHarm) {
       return ErrorCode.OUTCOME_UNKNOWN;
     } else if (outcome.failure() instanceof SqlFailure failure) {
@@ -237,8 +239,13 @@ public record Ending(
         .formatted(names.target(), state, reason(), kept);
   }
 
-  /** Only a conflict fails a write that has made its whole change. */
+  /** Except for a merge, only a conflict fails a write that has made its whole change. */
   private String replaced() {
+    if (outcome.change() instanceof Change.Merge merge) {
+      String step = outcome.failure() instanceof Obstacle ? "" : "a later step failed: ";
+      return "the %s on table '%s' is committed with all %s rows, so do not repeat it. However, %s%s."
+          .formatted(merge.statement(), names.target(), merge.rows(), step, reason());
+    }
     return "table '%s' has the new rows %s, but %s."
         .formatted(names.target(), changedRows(), reason());
   }
@@ -246,9 +253,6 @@ public record Ending(
   private RowSet changedRows() {
     if (outcome.change() instanceof Change.InPlace inPlace) {
       return inPlace.rows();
-    }
-    if (outcome.change() instanceof Change.Merge merge) {
-      return merge.among();
     }
     return outcome.change() instanceof Change.Upsert upsert
         ? upsert.rows()
@@ -353,6 +357,9 @@ public record Ending(
     if (lacksSource) {
       return "The server has lost rows that it had acknowledged, as after a power failure. Follow"
           + " the steps in the error to load them again.";
+    }
+    if (code() == ErrorCode.FAILED_AFTER_COMMIT) {
+      return "This statement is committed, so do not repeat it. Follow the steps in the error.";
     }
     boolean isConflict = outcome.failure() instanceof Obstacle obstacle && obstacle.isConflict();
     return switch (outcome.state()) {

@@ -63,8 +63,8 @@ public record Outcome(TargetState state, Change change, Exception failure) {
     /** One transaction replaces the rows by their keys. */
     record Upsert(RowSet rows) implements Change {}
 
-    /** One transaction stores so many rows of a MERGE or an UPDATE, which lie among these. */
-    record Merge(String statement, RowSet among, long rows) implements Change {}
+    /** One transaction stores so many rows of a MERGE or an UPDATE. */
+    record Merge(String statement, long rows) implements Change {}
 
     /**
      * Rows are added.

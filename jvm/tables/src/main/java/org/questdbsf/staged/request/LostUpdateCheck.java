@@ -226,10 +226,6 @@ public final class LostUpdateCheck {
     if (!checksums.stillHold(db, watched)) {
       throw Obstacle.conflict(changed);
     }
-    if (!mark.exists()) {
-      throw Obstacle.conflict(
-          "this write reads the table, and another has rewritten those partitions meanwhile, so the"
-              + " read may have missed rows");
-    }
+    mark.requireNotRevoked();
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.staged.request;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.LogWindow;
@@ -13,6 +14,7 @@ import org.questdbsf.staged.server.TimeRanges;
 /**
  * Guards what a MERGE or an UPDATE reads of its own table. Its source may read the table before the
  * times of the matched rows are known, so each read has a {@link LostUpdateCheck} of its own.
+ * Usually the only read is that of the rows to match, and a {@link BeforeImage} serves instead.
  */
 public final class MergeReads {
   private final StagingSql db;
@@ -20,6 +22,7 @@ public final class MergeReads {
   private final StagingTables names;
   private final LogWindow.Counts atStart;
   private final List<LostUpdateCheck> checks = new CopyOnWriteArrayList<>();
+  private volatile BeforeImage image; // null if the checks decide
 
   /** Notes the table's counts. Call this before the statement reads anything. */
   public MergeReads(StagingSql db, TargetTable target, StagingTables names)
@@ -34,15 +37,38 @@ public final class MergeReads {
     return atStart;
   }
 
-  /** See {@link LostUpdateCheck#rememberMerged}. */
-  public void add(RowSet read, Map<String, Long> cachedReads)
+  /**
+   * See {@link LostUpdateCheck#rememberMerged}.
+   *
+   * @param isOfMatches whether the query reads these rows only to match them
+   */
+  public void add(RowSet read, Map<String, Long> cachedReads, boolean isOfMatches)
       throws SqlFailure, InterruptedException {
+    if (isOfMatches && checks.isEmpty() && cachedReads.isEmpty() && fitsImage(read)) {
+      ReadMark mark = ReadMark.of(db, ReadMark.PREFIX, target.table(), read.times(), names);
+      image = new BeforeImage(mark, read);
+      image.take(target.table());
+      return;
+    }
     LostUpdateCheck check = new LostUpdateCheck(db, target);
     checks.add(check);
     check.rememberMerged(read, cachedReads, names);
   }
 
-  /** Throws unless what was read of these times is known to be unchanged. */
+  private boolean fitsImage(RowSet read) throws SqlFailure, InterruptedException {
+    return !read.times().isEmpty()
+        && (atStart.rows() <= BeforeImage.MAX_ROWS
+            || db.count(target.table(), read) <= BeforeImage.MAX_ROWS);
+  }
+
+  /** The image, if there is one, and the table has had a transaction since the statement began. */
+  public Optional<BeforeImage> imageToCompare() throws SqlFailure, InterruptedException {
+    return image == null || db.transactionCount(target.name()) == atStart.maxTransaction()
+        ? Optional.empty()
+        : Optional.of(image);
+  }
+
+  /** Throws unless what the checks cover of these times is known to be unchanged. */
   public void requireUnchanged(TimeRanges times) throws SqlFailure, InterruptedException {
     for (LostUpdateCheck check : checks) {
       check.requireUnchanged(times);
@@ -52,5 +78,8 @@ public final class MergeReads {
   /** Drops the marks of the reads. */
   public void close() {
     checks.stream().map(LostUpdateCheck::mark).filter(Objects::nonNull).forEach(ReadMark::drop);
+    if (image != null) {
+      image.mark().drop();
+    }
   }
 }

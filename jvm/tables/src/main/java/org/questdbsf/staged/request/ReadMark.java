@@ -25,7 +25,7 @@ import org.slf4j.Logger;
  *
  * <p>So before its first read, the job creates a mark: an empty table whose name has the table's id
  * and the times that are read. A rewrite drops the marks for its partitions, and a job whose mark
- * is gone fails before any change.
+ * is gone fails before any change. Only a {@link BeforeImage} puts rows into that table.
  *
  * @param name {@code questdb_sf_read_<table id>_<first second>_<last second>_<created>_<write id>}
  */
@@ -89,7 +89,7 @@ public record ReadMark(StagingSql db, String name) {
   }
 
   void create() throws SqlFailure, InterruptedException {
-    db.create(name, statement("CREATE TABLE %s (unused BOOLEAN)", name));
+    db.create(name, statement("CREATE TABLE %s (row_hash LONG)", name));
   }
 
   /** Drops the mark. Works on an interrupted thread too, and only logs a failure. */
@@ -102,13 +102,21 @@ public record ReadMark(StagingSql db, String name) {
       WarningLog.warn(
           LOG,
           WarningCode.TEMPORARY_TABLE_LEFT,
-          "The empty table '{}' may be left on {} ({}). You can drop it.",
+          "The temporary table '{}' may be left on {} ({}). You can drop it.",
           name,
           db.host(),
           e.toString());
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  void requireNotRevoked() throws SqlFailure, InterruptedException {
+    if (!exists()) {
+      throw Obstacle.conflict(
+          "this write reads the table, and another has rewritten those partitions meanwhile, so the"
+              + " read may have missed rows");
     }
   }
 

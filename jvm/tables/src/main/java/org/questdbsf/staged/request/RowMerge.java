@@ -17,6 +17,12 @@ public record RowMerge(String statement, long updates, long inserts, Map<String,
   public static final String READ_EXACTLY =
       "Use a catalog with record_types=off, and without nanos, ntz_zone and column_types.";
 
+  /** Another writer has changed or added a row that the upsert would replace. */
+  public Obstacle conflict() {
+    return Obstacle.conflict(
+        "another writer has changed a row that this %s would replace".formatted(statement));
+  }
+
   public long rows() {
     return updates + inserts;
   }

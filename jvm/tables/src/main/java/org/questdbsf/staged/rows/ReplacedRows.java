@@ -2,7 +2,6 @@ package org.questdbsf.staged.rows;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -14,6 +13,7 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -29,23 +29,20 @@ public record ReplacedRows(long count, TimeRanges times, Map<String, Long> equal
   private static final int MAX_LISTED_TIMES = 1_000;
 
   /**
-   * Joins the stored rows with the new ones, whose keys must be distinct.
+   * Joins the stored rows with the new ones.
    *
-   * @param span includes all new rows
    * @param compared the columns for {@link #equalValues}
    */
-  public static ReplacedRows find(KeyCover keys, TimeRanges span, Collection<String> compared)
+  public static ReplacedRows find(MatchedRows matched, Collection<String> compared)
       throws SqlFailure, InterruptedException {
+    KeyCover keys = matched.keys();
     StagingSql db = keys.db();
     List<String> columns = List.copyOf(compared);
-    List<TimeRanges> slices =
-        db.slices(keys.staging(), span, keys.rows().count(), KeyCover.SLICE_ROWS);
-    String listed = slices.size() == 1 ? listedTimes(keys, span) : "";
     Map<TimeRanges, List<Object>> results = new ConcurrentHashMap<>();
     Slices.allMatch(
-        slices,
+        matched.slices(),
         slice -> {
-          db.readAfterReplay(query(keys, slice, listed, columns)).stream()
+          db.readAfterReplay(query(keys, slice, matched.listed(), columns)).stream()
               .filter(row -> (Long) row.get(0) > 0)
               .forEach(row -> results.put(slice, row));
           return true;
@@ -73,7 +70,7 @@ public record ReplacedRows(long count, TimeRanges times, Map<String, Long> equal
   }
 
   /** A further condition for the stored rows; empty if the new rows have too many timestamps. */
-  private static String listedTimes(KeyCover keys, TimeRanges span)
+  static String listedTimes(KeyCover keys, TimeRanges span)
       throws SqlFailure, InterruptedException {
     String time = keys.table().designated().orElseThrow();
     List<List<Object>> times =
@@ -92,33 +89,46 @@ public record ReplacedRows(long count, TimeRanges times, Map<String, Long> equal
         .collect(Collectors.joining(", ", " AND " + identifier(time) + " IN (", ")"));
   }
 
-  /** The server holds the join's second side in memory, so that is the slice of the new rows. */
   private static String query(
       KeyCover keys, TimeRanges slice, String listed, List<String> compared) {
     TableDescription table = keys.table();
-    List<String> names = table.dedupKeys();
-    List<String> selected = new ArrayList<>();
+    StringBuilder values = new StringBuilder();
     StringBuilder sums = new StringBuilder();
-    for (int i = 0; i < names.size(); i++) {
-      selected.add(NewRows.columnSql(names.get(i)) + " k" + i);
-    }
     for (int i = 0; i < compared.size(); i++) {
-      selected.add(Checksums.text(table, List.of(compared.get(i))) + " v" + i);
+      values.append(", %s v%s".formatted(Checksums.text(table, List.of(compared.get(i))), i));
       sums.append(", sum(CASE WHEN o.v%1$s = n.v%1$s THEN 1L ELSE 0L END)".formatted(i));
     }
+    return "SELECT count(), cast(min(o.k%1$s) AS long), cast(max(o.k%1$s) AS long)%2$s FROM %3$s"
+        .formatted(
+            table.dedupKeys().indexOf(table.designated().orElseThrow()),
+            sums,
+            join(keys, RowSet.of(slice), listed, values.toString(), values.toString()));
+  }
+
+  /**
+   * The SQL after FROM that joins stored rows {@code o} with the new rows {@code n} of their keys.
+   * The server holds the join's second side in memory, so that is the new rows.
+   *
+   * @param ofStored further columns of {@code o}, each after a comma; likewise {@code ofNew}
+   */
+  static String join(KeyCover keys, RowSet stored, String listed, String ofStored, String ofNew) {
+    TableDescription table = keys.table();
+    List<String> names = table.dedupKeys();
+    String selected =
+        IntStream.range(0, names.size())
+            .mapToObj(i -> NewRows.columnSql(names.get(i)) + " k" + i)
+            .collect(Collectors.joining(", "));
     String on =
         IntStream.range(0, names.size())
             .mapToObj("o.k%1$s = n.k%1$s"::formatted)
             .collect(Collectors.joining(" AND "));
-    return ("SELECT count(), cast(min(o.k%1$s) AS long), cast(max(o.k%1$s) AS long)%2$s"
-            + " FROM (SELECT %3$s FROM %4$s s WHERE %5$s) o JOIN (SELECT %3$s FROM %6$s) n ON %7$s")
+    return "(SELECT %s FROM %s s WHERE %s) o JOIN (SELECT %s FROM %s) n ON %s"
         .formatted(
-            names.indexOf(table.designated().orElseThrow()),
-            sums,
-            String.join(", ", selected),
+            selected + ofStored,
             identifier(table.name()),
-            slice.sql(table) + listed,
-            keys.rows().stagingFromClause(table, slice),
+            stored.sql(table) + listed,
+            selected + ofNew,
+            keys.rows().stagingFromClause(table, stored.times()),
             on);
   }
 }

@@ -8,7 +8,7 @@
  *   <li>{@code KeyCover} compares deduplication keys in {@code Slices}. {@code EqualKeys} rejects
  *       different rows with equal keys, or else {@code KeyWinners} decides which of them stays.
  *       {@code SurvivorOrder} keeps the order of equal timestamps. {@code ReplacedRows} finds the
- *       stored rows that an upsert would replace.
+ *       stored rows that an upsert would replace, and {@code MatchedRows} notices their changes.
  *   <li>{@code RowCopy} inserts the rows into another table. A {@code FinishedTable} says what a
  *       table must have to take the target's name.
  * </ul>

@@ -72,6 +72,11 @@ public record Checksums(
     return "md5(concat(%s))".formatted(values(table, columns));
   }
 
+  /** As {@link #hash(TableDescription)}, cut to a LONG. */
+  public static String shortHash(TableDescription table) {
+    return "cast(cast(concat('0x', %s) AS long256) AS long)".formatted(hash(table));
+  }
+
   /** The SQL for the text that {@link #hash} hashes, after a comma. */
   public static String text(TableDescription table, Collection<String> columns) {
     return "concat(',',%s)".formatted(values(table, columns));
