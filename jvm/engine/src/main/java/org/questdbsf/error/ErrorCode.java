@@ -207,6 +207,18 @@ public enum ErrorCode {
       "Write the copy to another table. If the original has not run since the copy and never will,"
           + " lift the rule for one start."),
 
+  VIEW_HISTORY_LOST(
+      "A materialized view could follow a statement only by losing aggregates of rows that have"
+          + " expired, or a TTL is shorter than a view's buckets.",
+      "Limit the statement to later times, or allow this code to give up the history. See"
+          + " `views.md`."),
+
+  VIEW_LEFT_STALE(
+      "No refresh can make a view follow a statement, or a new view could block QuestDB's"
+          + " refreshes.",
+      "Allow this code, and repair the view yourself. That also keeps a view's history from a full"
+          + " refresh. See `views.md`."),
+
   COLUMNS_OMITTED(
       "An upsert lacks some of the table's columns, and would erase their stored values.",
       "Write all columns, or use `MERGE`. To erase the values, write explicit nulls."),

@@ -301,53 +301,21 @@ public enum WarningCode {
   // Materialized views
   VIEW_INVALID(
       Kind.RISK,
-      "A materialized view is invalid, could not be refreshed, or keeps removed rows or an old"
-          + " type.",
+      "A materialized view is invalid, could not be refreshed, or was left to the user.",
       "Run the statements in the message. See `views.md`."),
   VIEW_REFRESH_NOT_DUE(
       Kind.RISK,
       "A view that the job reads lacks the latest changes, because its refresh is manual, timed or"
           + " deferred.",
       "Refresh it with the statement in the message, or accept the lag."),
-  VIEW_REFRESH_LIMIT(
-      Kind.RISK,
-      "Changed rows are older than a view's `REFRESH LIMIT`, so the view does not show them.",
-      "Refresh that time range with the statement in the message."),
-  VIEW_JOIN_NOT_REFRESHED(
-      Kind.RISK,
-      "A table that a view joins has changed, and QuestDB refreshes the view only for its base"
-          + " table.",
-      "Refresh the affected time range with the statement in the message."),
-  VIEW_TTL_TOO_SHORT(
-      Kind.RISK,
-      "The base table's TTL can remove rows of a bucket that is still being refreshed.",
-      "Raise the TTL as the message shows."),
-  VIEW_ROWS_SAVED(
-      Kind.RISK,
-      "A change may erase rows of a view that cannot be computed again, so they were copied to a"
-          + " table.",
-      "Query the copy for those rows, or drop it if you do not need them."),
   VIEW_ROWS_LOST(
       Kind.LOSS,
-      "A refresh may have replaced buckets whose source rows have expired, and there is no copy.",
+      "An append has made QuestDB refresh buckets whose source rows may have expired.",
       "Check the buckets that the message names. See `views.md`."),
   VIEW_NOT_CHECKED(
       Kind.RISK,
       "The state or the query of a view could not be read.",
       "Check the view in `materialized_views()`."),
-  VIEW_QUERY_DIFFERS(
-      Kind.RISK,
-      "A view exists with another query than the job declares, and was not changed.",
-      "Give the job's view a new name."),
-  VIEW_MIDNIGHT_BUCKETS(
-      Kind.RISK,
-      "A view's buckets begin at midnight in a zone whose clocks go back at midnight, which can"
-          + " block QuestDB's refreshes.",
-      "Use hourly buckets in UTC, and sum them to local days in your query."),
-  LIVE_VIEW_STALE(
-      Kind.RISK,
-      "A live view has stopped, or keeps results for removed rows.",
-      "Create the live view again."),
 
   // The process, Python and Sender
   SPARK_HOOK_FAILED(

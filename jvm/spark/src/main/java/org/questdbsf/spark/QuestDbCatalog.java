@@ -355,6 +355,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     if (raised(() -> options.server().describe(target)).isPresent()) {
       throw new TableAlreadyExistsException(to);
     }
+    String names = Sql.identifier(found.name()) + " TO " + Sql.identifier(target);
+    raised(() -> options.guardViews("RENAME TABLE " + names));
     execute("RENAME TABLE %s TO %s", found.name(), target);
     RecordedTypes.renameTable(options.server(), found, target);
     cached.uncache(SparkSession.active(), found.name(), null);

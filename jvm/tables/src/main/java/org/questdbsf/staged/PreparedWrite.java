@@ -120,17 +120,12 @@ public final class PreparedWrite {
     return new PlannedWrite(scope, /* defined= */ null, columns, timedByServer);
   }
 
-  /**
-   * Deletes the rows that the condition names, and closes the write.
-   *
-   * @param savesHistory whether to save the rows that materialized views will lose; applies only if
-   *     the condition is on times alone, and has no lower bound
-   */
-  public void delete(boolean savesHistory) throws InterruptedException {
+  /** Deletes the rows that the condition names, and closes the write. */
+  public void delete() throws InterruptedException {
     RowSet rows = scope.request().replaced().condition().orElseThrow();
     RangeDelete delete = new RangeDelete(scope.context());
     try {
-      scope.finish(() -> delete.run(rows, savesHistory), rows::wholeTimes);
+      scope.finish(() -> delete.run(rows), rows::wholeTimes);
     } finally {
       scope.expectTables(delete.mayHaveTables());
       scope.close();

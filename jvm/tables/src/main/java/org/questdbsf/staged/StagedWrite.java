@@ -2,6 +2,7 @@ package org.questdbsf.staged;
 
 import java.util.List;
 import java.util.function.Consumer;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
@@ -48,6 +49,8 @@ public final class StagedWrite {
   private final InterruptHold hold;
   private final WriteListeners listeners = new WriteListeners();
 
+  private Allowed allowed = Allowed.NONE;
+
   /** Null until the write is prepared. */
   private volatile WriteScope scope;
 
@@ -79,6 +82,12 @@ public final class StagedWrite {
   /** Passes the name of each later step, such as "inserting rows", to a listener on any thread. */
   public void showStepsThrough(Consumer<String> listener) {
     listeners.showStepsThrough(listener);
+  }
+
+  /** Lifts the rules for views that the user has listed. Call this before {@link #prepare}. */
+  public StagedWrite allowingForViews(Allowed lifted) {
+    allowed = lifted;
+    return this;
   }
 
   /** The warnings that this write has given, as about views and about tables that are left. */
@@ -128,6 +137,7 @@ public final class StagedWrite {
     PreparedWrite prepared =
         new Preparation(sql, hosts, timeoutMillis, request, hold, listeners).run();
     scope = prepared.scope();
+    scope.context().views().allow(allowed);
     return prepared;
   }
 

@@ -23,7 +23,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
 /**
- * Finds what a statement on partitions has removed, and what QuestDB has skipped of it, by
+ * Finds which partitions a statement selects, and what QuestDB has skipped of it, by
  * comparing the table's partitions before and after it. A WAL table stops at the first partition
  * that it cannot change, and reports no error.
  *
@@ -78,7 +78,15 @@ record PartitionChange(String table, Action action, List<String> list, String co
    *
    * @param unit such as DAY; empty if there is no partition
    */
-  record Listing(String unit, Map<String, Partition> partitions) {}
+  record Listing(String unit, Map<String, Partition> partitions) {
+    /** The oldest first. */
+    List<String> withRows() {
+      return partitions.keySet().stream()
+          .filter(name -> partitions.get(name).rows > 0)
+          .sorted()
+          .toList();
+    }
+  }
 
   /** Empty for any other statement. */
   static Optional<PartitionChange> of(StatementText statement) {
@@ -202,27 +210,18 @@ record PartitionChange(String table, Action action, List<String> list, String co
     return findings.isEmpty() ? Optional.empty() : warning(String.join("; ", findings));
   }
 
-  /**
-   * The names of the partitions that have lost rows. Empty if they were the oldest and others
-   * remain: that is retention, which views are meant to outlive.
-   */
-  List<String> removedExceptByRetention(Listing before, Listing after) {
-    if (!EnumSet.of(Action.DROP, Action.FORCE_DROP, Action.DETACH).contains(action)) {
-      return List.of();
-    }
-    List<String> oldestFirst =
-        before.partitions.keySet().stream()
-            .filter(name -> before.partitions.get(name).rows > 0)
-            .sorted()
-            .toList();
-    List<String> removed =
-        oldestFirst.stream()
-            .filter(name -> changed(before.partitions.get(name), after.partitions.get(name)))
-            .toList();
-    boolean isRetention =
-        removed.size() < oldestFirst.size()
-            && removed.equals(oldestFirst.subList(0, removed.size()));
-    return isRetention ? List.of() : removed;
+  /** Whether the statement removes partitions from its table. */
+  boolean removes() {
+    return EnumSet.of(Action.DROP, Action.FORCE_DROP, Action.DETACH).contains(action);
+  }
+
+  /** The names of the partitions with rows that the statement may select, the oldest first. */
+  List<String> selected(Listing before) {
+    List<String> listed = list.stream().map(given -> name(given, before.unit)).toList();
+    return before.withRows().stream()
+        .filter(
+            name -> list.isEmpty() ? before.partitions.get(name).mayMatch : listed.contains(name))
+        .toList();
   }
 
   /** A live feed may write to a partition again as soon as it is gone. Null stands for absent. */

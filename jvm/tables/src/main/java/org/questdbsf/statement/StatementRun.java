@@ -92,6 +92,7 @@ public final class StatementRun {
                 new StatementSources(statement, warnings).await(patient, host, views);
               }
               new StatementHazards(statement, patient, host, warnings).check();
+              views.check(servers.sql(), host, servers.config().allowed());
               return send(host);
             });
     boolean isApplied = true;
@@ -99,18 +100,16 @@ public final class StatementRun {
       isApplied &= awaitApplied(answer, change);
     }
     ColumnRenames.record(statement, servers.only(answer.host).tables());
+    views.after(servers.sql(), answer.host, waitsForWal);
     Optional<Warning> skipped = Optional.empty();
-    List<String> removed = List.of();
     Listing before = isApplied ? answer.partitions.orElse(null) : null;
     Listing after = before == null ? null : partitionsNow(answer.host).orElse(null);
     if (after != null) {
       PartitionChange change = PartitionChange.of(statement).orElseThrow();
       boolean isOutdated = answer.changes.stream().anyMatch(LoggedChange::isBehindBacklog);
       skipped = change.skipped(before, isOutdated, after);
-      removed = change.removedExceptByRetention(before, after);
     }
     skipped.ifPresent(warnings);
-    views.after(servers.sql(), answer.host, waitsForWal, removed);
     return StatementResult.of(answer.result, skipped.isPresent());
   }
 

@@ -227,6 +227,15 @@ final class StatementText {
         .map(where -> sent.substring(where.at - start + where.text.length(), end));
   }
 
+  /** The text after the first use of a keyword outside parentheses; empty if there is none. */
+  String after(String word) {
+    return tokens.stream()
+        .filter(token -> token.depth == 0 && token.word().equals(word))
+        .findFirst()
+        .map(found -> sent.substring(found.at - start + found.text.length()))
+        .orElse("");
+  }
+
   /** The tables that a statement changes, and its {@link StatementText#clause}. */
   record Target(List<String> tables, List<String> clause) {}
 

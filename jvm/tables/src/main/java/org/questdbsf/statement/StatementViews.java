@@ -6,11 +6,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.staged.refresh.RowRemoval;
 import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.RequestedRefresh;
 import org.questdbsf.views.ViewList;
@@ -28,6 +28,7 @@ final class StatementViews {
   private final List<String> words;
   private final Consumer<Warning> warnings;
   private RequestedRefresh refresh;
+  private List<Runnable> refreshes = List.of();
 
   StatementViews(StatementText statement, Consumer<Warning> warnings) {
     this.statement = statement;
@@ -52,12 +53,14 @@ final class StatementViews {
     }
   }
 
-  /**
-   * Call this when the tables have applied the statement. Never fails.
-   *
-   * @param removedPartitions those whose rows no view should keep
-   */
-  void after(SqlOverHttp sql, Endpoint host, boolean waits, List<String> removedPartitions) {
+  /** Call this just before any statement is sent; see {@link ViewGuard}. */
+  void check(SqlOverHttp sql, Endpoint host, Allowed allowed)
+      throws SqlFailure, InterruptedException {
+    refreshes = new ViewGuard(statement, sql, host, allowed, warnings).check(changed());
+  }
+
+  /** Call this when the tables have applied the statement. Never fails. */
+  void after(SqlOverHttp sql, Endpoint host, boolean waits) {
     ViewStops stops = new ViewStops(sql, host, warnings);
     if (refresh != null) {
       stops.afterRefresh(refresh);
@@ -66,19 +69,12 @@ final class StatementViews {
     if (skip.matches()) {
       stops.afterSkip(changed(), Long.parseLong(skip.group(1)) - 1);
     }
-    if (words.get(0).equals("truncate")) {
-      stops.afterChange(changed(), waits, RowRemoval.ofAllRows(sql, host, changed()));
-    } else if (!removedPartitions.isEmpty()) {
-      stops.afterChange(
-          changed(), waits, RowRemoval.ofPartitions(sql, host, changed(), removedPartitions));
-    } else if (changesType()) {
-      stops.afterTypeChange(changed(), waits);
+    if (!refreshes.isEmpty()) {
+      refreshes.forEach(Runnable::run);
     } else if (mayStopViews()) {
       stops.afterChange(changed(), waits);
-    } else if (words.get(0).matches("insert|with")) {
-      stops.afterAddition(changed(), () -> InsertedValues.oldest(statement, sql, host));
     } else {
-      stops.afterAddition(changed(), /* added= */ null);
+      stops.afterAddition(changed());
     }
   }
 
@@ -96,11 +92,6 @@ final class StatementViews {
       case "refresh" -> isFullRefresh();
       default -> statement.isUpdate();
     };
-  }
-
-  private boolean changesType() {
-    return statement.isAlter()
-        && String.join(" ", statement.clause()).matches("(?s)alter .* type .*");
   }
 
   private boolean mayStopViews() {

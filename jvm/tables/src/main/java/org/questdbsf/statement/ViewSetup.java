@@ -21,6 +21,7 @@ import org.questdbsf.read.ServerChoice;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ShortTtl;
 import org.questdbsf.views.ViewList;
 
 /** Creates the materialized views that a job declares. It never changes one that exists. */
@@ -67,10 +68,10 @@ public final class ViewSetup {
   }
 
   /**
-   * Creates the missing views, and warns of each that has another query. Idempotent.
+   * Creates the missing views, and checks those that exist. Idempotent.
    *
-   * @throws SfException TABLE_MISMATCH if something else has a view's name; as {@link
-   *     StatementRun#run} if a view cannot be created
+   * @throws SfException TABLE_MISMATCH if something else has a view's name, or a view has another
+   *     query; VIEW_HISTORY_LOST for a {@link ShortTtl}; as {@link StatementRun#run} if a view cannot be created
    */
   public void run(SenderConfig config, EngineContext context, Consumer<Warning> warnings)
       throws InterruptedException {
@@ -90,7 +91,26 @@ public final class ViewSetup {
                 .formatted(view.name));
       }
       // A new view is compared too, because another job may have been faster.
-      difference(view, listed(server, view.name, context)).ifPresent(warnings);
+      MaterializedView stored = listed(server, view.name, context).orElse(null);
+      if (stored == null) {
+        warnings.accept(
+            new Warning(
+                WarningCode.VIEW_NOT_CHECKED,
+                "The query of materialized view '%s' was not compared with the job's, because materialized_views() does not show the view to this user."
+                    .formatted(view.name)));
+      } else if (!isSame(view.query, stored.sql())) {
+        throw new SfException(
+            ErrorCode.TABLE_MISMATCH,
+            ("materialized view '%s' exists with another query, and was not changed. To apply the"
+                    + " job's query, give the view a new name. The existing query is: %s")
+                .formatted(view.name, stored.sql().strip().replaceAll("\\s*\\n\\s*", " ")));
+      } else if (found.isPresent() && !config.allowed().lifts(ErrorCode.VIEW_HISTORY_LOST)) {
+        server.run(
+            (sql, host) -> {
+              ShortTtl.checkView(sql, host, stored.name(), stored.base(), stored.sql());
+              return null;
+            });
+      }
     }
   }
 
@@ -117,26 +137,6 @@ public final class ViewSetup {
       }
       wait.pause();
     }
-  }
-
-  private static Optional<Warning> difference(Declared view, Optional<MaterializedView> stored) {
-    if (stored.isEmpty()) {
-      return Optional.of(
-          new Warning(
-              WarningCode.VIEW_NOT_CHECKED,
-              "The query of materialized view '%s' was not compared with the job's, because materialized_views() does not show the view to this user."
-                  .formatted(view.name)));
-    }
-    String query = stored.get().sql();
-    if (isSame(view.query, query)) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Warning(
-            WarningCode.VIEW_QUERY_DIFFERS,
-            ("Materialized view '%s' exists with another query, and was not changed. To apply the"
-                    + " job's query, give the view a new name. The existing query is: %s")
-                .formatted(view.name, query.strip().replaceAll("\\s*\\n\\s*", " "))));
   }
 
   private static boolean isSame(StatementText declared, String stored) {

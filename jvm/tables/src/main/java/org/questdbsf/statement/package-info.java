@@ -9,8 +9,9 @@
  * prepares SHOW CREATE for it.
  *
  * <p>{@code StatementSources} first waits for what the statement reads, {@code StatementHazards}
- * looks for forms that cost rows, and {@code StatementViews} then names the materialized views that
- * it has stopped or left wrong. {@code ViewSetup} creates a job's views.
+ * looks for forms that cost rows, and {@code StatementViews} lets the materialized views follow,
+ * unless the {@link org.questdbsf.statement.ViewGuard} has rejected the statement. {@code
+ * ViewSetup} creates a job's views.
  *
  * <p>Must not depend on: anything that only writes use.
  */

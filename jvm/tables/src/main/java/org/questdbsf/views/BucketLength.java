@@ -71,7 +71,7 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
   }
 
   /** Whether buckets begin at midnight, in a zone whose clocks go back from or to that time. */
-  boolean mayBeginAtClockChange(Instant now) {
+  public boolean mayBeginAtClockChange(Instant now) {
     return unit.isDateBased()
         && zone.getRules().getTransitionRules().stream()
             .map(rule -> rule.createTransition(now.atZone(zone).getYear()))
@@ -91,10 +91,5 @@ public record BucketLength(long count, ChronoUnit unit, ZoneId zone) {
     long buckets = unit.between(start, time.atZone(zone)) / count;
     Instant nearest = start.plus(buckets * count, unit).toInstant();
     return nearest.isAfter(time) ? start.plus((buckets - 1) * count, unit).toInstant() : nearest;
-  }
-
-  /** Whether a time lies within a bucket rather than at its start, given any bucket's start. */
-  public boolean isInsideBucket(Instant time, Instant anyStart) {
-    return !startOf(time, anyStart).equals(time);
   }
 }

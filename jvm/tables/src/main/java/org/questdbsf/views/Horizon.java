@@ -1,7 +1,5 @@
 package org.questdbsf.views;
 
-import static org.questdbsf.metadata.Sql.identifier;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -17,8 +15,7 @@ import org.questdbsf.qwp.Names;
 /**
  * Tells whether new rows are too old for a valid materialized view, without a further request.
  *
- * @param frozenBefore null without a REFRESH LIMIT
- * @param base null unless the view has history, or a TTL covers its buckets
+ * @param base null unless the view has history, or the base has a TTL
  * @param newestOfBase the epoch if the base has no rows
  * @param anyBucket the start of a stored bucket, which shows how all are aligned; null if none
  * @param history the buckets that lie before the base's first partition, and so may be younger than
@@ -26,7 +23,6 @@ import org.questdbsf.qwp.Names;
  */
 record Horizon(
     MaterializedView view,
-    Instant frozenBefore,
     Retention base,
     Instant newestOfBase,
     Instant anyBucket,
@@ -36,16 +32,15 @@ record Horizon(
   static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
       throws SqlFailure, InterruptedException {
-    Instant frozenBefore = view.frozenBefore().orElse(null);
     Retention base = retentions.get(Names.fold(view.base()));
     Retention own = retentions.get(Names.fold(view.name()));
     try {
-      if (base != null && own != null && !ShortTtl.affects(view, base)) {
+      if (base != null && own != null) {
         History history = history(sql, host, view, own, base).orElse(null);
         if (base.ttl() > 0 || history != null) {
           Instant newest = base.newest(sql, host).orElse(Instant.EPOCH);
           Instant anyBucket = own.newest(sql, host).orElse(null);
-          return new Horizon(view, frozenBefore, base, newest, anyBucket, history);
+          return new Horizon(view, base, newest, anyBucket, history);
         }
       }
     } catch (SqlFailure e) {
@@ -53,7 +48,7 @@ record Horizon(
         throw e;
       }
     }
-    return new Horizon(view, frozenBefore, null, Instant.EPOCH, null, null);
+    return new Horizon(view, null, Instant.EPOCH, null, null);
   }
 
   private static Optional<History> history(
@@ -76,33 +71,9 @@ record Horizon(
   }
 
   /**
-   * The warning for rows before the view's REFRESH LIMIT.
+   * The warning for rows in a bucket that has lost rows of the base, or loses them by this write.
    *
    * @param age how long ago the view was listed
-   */
-  Optional<Warning> frozenWarning(TimeSpan rows, Duration age) {
-    return Optional.ofNullable(frozenBefore)
-        .map(listed -> listed.plus(age))
-        .filter(rows.oldest()::isBefore)
-        .map(
-            end ->
-                new Warning(
-                    WarningCode.VIEW_REFRESH_LIMIT,
-                    ("Materialized view '%s' does not follow new rows before its REFRESH LIMIT, and"
-                         + " this write has such rows. A stream reports this only once. A refresh"
-                         + " erases the share of rows that have expired. To keep a copy, and"
-                         + " refresh their times when they are visible, run: %s; REFRESH"
-                         + " MATERIALIZED VIEW %s RANGE FROM '%s' TO '%s'")
-                        .formatted(
-                            view.name(),
-                            ViewRestart.copySql(view),
-                            identifier(view.name()),
-                            rows.oldest(),
-                            end)));
-  }
-
-  /**
-   * The warning for rows in a bucket that has lost rows of the base, or loses them by this write.
    */
   Optional<Warning> expiryWarning(TimeSpan rows, Duration age) {
     if (base == null) {

@@ -1,6 +1,5 @@
 package org.questdbsf.views;
 
-import java.util.List;
 import java.util.Optional;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.ViewCensus;
@@ -17,7 +16,7 @@ final class KnownViews {
   private KnownViews() {}
 
   /**
-   * Lists the views, or returns none if a lookup of the table shows that none reads it.
+   * Lists the views, or returns none if a lookup of the table shows that it has none.
    *
    * @param since how new that lookup must be, in clock nanoseconds
    */
@@ -41,7 +40,6 @@ final class KnownViews {
     if (listing == null || !listing.census.equals(census)) {
       return census.count() == 0;
     }
-    List<MaterializedView> joining = listing.views.withDependents(view -> view.joins(table));
-    return joining.isEmpty() && listing.views.over(table).isEmpty();
+    return listing.views.over(table).isEmpty();
   }
 }

@@ -31,12 +31,17 @@ record Retention(
   /** Those of some views and their bases, by lower-case name. Sends nothing for an empty list. */
   static Map<String, Retention> of(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
       throws SqlFailure, InterruptedException {
-    if (views.isEmpty()) {
+    return ofNames(
+        sql, host, views.stream().flatMap(view -> Stream.of(view.name(), view.base())).toList());
+  }
+
+  static Map<String, Retention> ofNames(SqlOverHttp sql, Endpoint host, List<String> tables)
+      throws SqlFailure, InterruptedException {
+    if (tables.isEmpty()) {
       return Map.of();
     }
     String names =
-        views.stream()
-            .flatMap(view -> Stream.of(view.name(), view.base()))
+        tables.stream()
             .map(name -> Sql.literal(Names.fold(name)))
             .distinct()
             .collect(Collectors.joining(", "));

@@ -3,81 +3,92 @@ package org.questdbsf.views;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
 /**
- * Finds the views whose buckets are longer than the TTL of their base. Each new row makes the
- * server compute its whole bucket again, from the rows that have not expired yet.
+ * Rejects a view whose buckets are longer than the TTL of its base. Each new row makes the server
+ * compute its whole bucket again, from the rows that have not expired yet.
  */
 public final class ShortTtl {
   /**
    * The TTL that all advice gives. A batch that ends in the next bucket must not expire the start
    * of this one, and neither must the backlog of an outage.
    */
-  public static final String SAFE_TTL =
+  static final String SAFE_TTL =
       "two of the longest buckets of its views, plus the longest outage of your job";
 
   private ShortTtl() {}
 
-  /**
-   * A warning for each such view among these. All warnings of a base advise the same TTL, so that
-   * following one does not undo another.
-   */
-  static List<Warning> warnings(
-      ViewList all, List<MaterializedView> views, Map<String, Retention> retentions) {
-    List<Warning> warnings = new ArrayList<>();
-    for (MaterializedView view : views) {
-      Retention base = retentions.get(Names.fold(view.base()));
-      if (base != null && affects(view, base)) {
-        warnings.add(warning(view, base, ttlForAllViews(all, base)));
+  /** Checks a view, which need not exist yet, against the present TTL of its base. */
+  public static void checkView(
+      SqlOverHttp sql, Endpoint host, String view, String base, String query)
+      throws SqlFailure, InterruptedException {
+    Retention stored = Retention.ofNames(sql, host, List.of(base)).get(Names.fold(base));
+    if (stored != null && isTooShort(stored, query)) {
+      throw rejection(view, query, stored, ViewList.ifAllowed(sql, host));
+    }
+  }
+
+  /** Checks the views of a table or a view against the TTL that it is about to get. */
+  public static void checkTtl(
+      SqlOverHttp sql, Endpoint host, String base, long ttl, ChronoUnit unit)
+      throws SqlFailure, InterruptedException {
+    ViewList all = ViewList.ifAllowed(sql, host);
+    Retention wanted = new Retention(base, all.find(base).isPresent(), ttl, unit, null, null);
+    for (MaterializedView view : directViews(all, base).toList()) {
+      if (isTooShort(wanted, view.sql())) {
+        throw rejection(view.name(), view.sql(), wanted, all);
       }
     }
-    return warnings;
   }
 
-  static boolean affects(MaterializedView view, Retention base) {
-    return base.ttl() > 0 && ttlFor(/* buckets= */ 1, view, base) > base.ttl();
+  private static Stream<MaterializedView> directViews(ViewList all, String base) {
+    return all.over(base).stream().filter(view -> view.base().equalsIgnoreCase(base));
   }
 
-  private static long ttlFor(int buckets, MaterializedView view, Retention base) {
-    return BucketLength.of(view.sql())
+  private static boolean isTooShort(Retention base, String query) {
+    return base.ttl() > 0 && ttlFor(/* buckets= */ 1, query, base) > base.ttl();
+  }
+
+  private static long ttlFor(int buckets, String query, Retention base) {
+    return BucketLength.of(query)
         .map(one -> new BucketLength(buckets * one.count(), one.unit(), one.zone()))
         .map(bucket -> multipleThatCovers(base.ttl(), base.unit(), bucket))
         .orElse(base.ttl());
   }
 
-  /** The part of {@link #SAFE_TTL} that the views tell. */
-  private static long ttlForAllViews(ViewList all, Retention base) {
-    return all.over(base.name()).stream()
-        .filter(view -> Names.fold(view.base()).equals(Names.fold(base.name())))
-        .mapToLong(view -> ttlFor(/* buckets= */ 2, view, base))
-        .max()
-        .orElse(base.ttl());
-  }
-
-  private static Warning warning(MaterializedView view, Retention base, long enough) {
-    BucketLength bucket = BucketLength.of(view.sql()).orElseThrow();
-    return new Warning(
-        WarningCode.VIEW_TTL_TOO_SHORT,
-        ("Materialized view '%s' has buckets of %s, but the TTL of '%s' is %s. QuestDB computes a"
-             + " bucket again for each new row, without the rows that have expired, so the view's"
-             + " aggregates lose them. Give the base a TTL of at least %s. This statement covers"
-             + " the buckets, so add that outage to it, and run: ALTER %s %s SET TTL %s %s")
+  /** Advises one TTL for all views of the base. */
+  private static SfException rejection(String view, String query, Retention base, ViewList all) {
+    long enough =
+        Stream.concat(Stream.of(query), directViews(all, base.name()).map(MaterializedView::sql))
+            .mapToLong(one -> ttlFor(/* buckets= */ 2, one, base))
+            .max()
+            .orElseThrow();
+    BucketLength bucket = BucketLength.of(query).orElseThrow();
+    return new SfException(
+        ErrorCode.VIEW_HISTORY_LOST,
+        ("materialized view '%s' has buckets of %s, so a TTL of %s is too short for '%s'. QuestDB"
+                + " computes a bucket again for each new row, without the rows that have expired."
+                + " To accept such aggregates, set allow=%s. Otherwise the TTL must be at least %s."
+                + " To cover the buckets, run: ALTER %s %s SET TTL %s %s")
             .formatted(
-                view.name(),
+                view,
                 text(bucket.count(), bucket.unit()),
-                view.base(),
                 text(base.ttl(), base.unit()),
+                base.name(),
+                ErrorCode.VIEW_HISTORY_LOST,
                 SAFE_TTL,
                 base.isView() ? "MATERIALIZED VIEW" : "TABLE",
-                Sql.identifier(view.base()),
+                Sql.identifier(base.name()),
                 enough,
                 base.unit().name()));
   }

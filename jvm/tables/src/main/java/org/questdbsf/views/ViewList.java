@@ -51,19 +51,13 @@ public final class ViewList {
     return Optional.ofNullable(byName.get(Names.fold(name)));
   }
 
-  /** Leaves out some views, whose names are in lower case. */
-  ViewList without(Set<String> names) {
-    return new ViewList(
-        byName.values().stream().filter(view -> !names.contains(Names.fold(view.name()))));
-  }
-
   /** The views of a table at any depth, each after its base. */
   public List<MaterializedView> over(String table) {
     return withDependents(view -> Names.fold(view.base()).equals(Names.fold(table)));
   }
 
   /** The valid views that read a table, but that QuestDB does not refresh when it changes. */
-  List<MaterializedView> joining(String table) {
+  public List<MaterializedView> joining(String table) {
     return byName.values().stream()
         .filter(view -> !view.isInvalid() && view.joins(table) && !over(table).contains(view))
         .toList();

@@ -43,18 +43,6 @@ public final class ViewRestart {
                 advice(sql, host, view)));
   }
 
-  /** The warning for a valid view, if it stores another type than its query returns. */
-  static Optional<Warning> oldTypeWarning(SqlOverHttp sql, Endpoint host, MaterializedView view)
-      throws InterruptedException {
-    return changedType(sql, host, view)
-        .map(
-            changed ->
-                new Warning(
-                    WarningCode.VIEW_INVALID,
-                    "Materialized view '%s' keeps an old type, so its refreshes may alter values. %s"
-                        .formatted(view.name(), adviceToCreate(view, nowReturns(changed)))));
-  }
-
   /** Sentences that end with the statements to run. */
   public static String advice(SqlOverHttp sql, Endpoint host, MaterializedView view)
       throws InterruptedException {
@@ -66,16 +54,16 @@ public final class ViewRestart {
       SqlOverHttp sql, Endpoint host, MaterializedView view, List<String> beforeRefresh)
       throws InterruptedException {
     String copy = copySql(view);
-    Optional<String> error = queryError(sql, host, view);
+    Optional<String> error = queryError(sql, host, view.sql());
     if (error.isPresent()) {
       return ("Its query no longer runs (%s), so a full refresh would leave it empty. Restore what"
               + " the query reads before you refresh it, or create the view again with another"
               + " query. To keep a copy of its rows first, run: %s")
           .formatted(error.get(), copy);
     }
-    Optional<String> changed = changedType(sql, host, view);
+    Optional<String> changed = changedType(sql, host, view, /* with= */ "");
     if (changed.isPresent()) {
-      return adviceToCreate(view, nowReturns(changed.get()));
+      return adviceToCreate(view, "Its query now returns " + changed.get());
     }
     Optional<String> base = baseWithOldType(sql, host, view);
     if (base.isPresent()) {
@@ -90,16 +78,12 @@ public final class ViewRestart {
         .formatted(String.join("; ", statements), identifier(view.name()));
   }
 
-  private static String nowReturns(String changedType) {
-    return "Its query now returns " + changedType;
-  }
-
   /** Names a view that this one is computed from, and that must be created again. */
   private static Optional<String> baseWithOldType(
       SqlOverHttp sql, Endpoint host, MaterializedView view) throws InterruptedException {
     try {
       for (MaterializedView base : ViewList.of(sql, host).withBases(List.of(view.base()))) {
-        if (changedType(sql, host, base).isPresent()) {
+        if (changedType(sql, host, base, /* with= */ "").isPresent()) {
           return Optional.of(base.name());
         }
       }
@@ -118,25 +102,35 @@ public final class ViewRestart {
         .formatted(cause, copySql(view));
   }
 
-  static String copySql(MaterializedView view) {
+  private static String copySql(MaterializedView view) {
     return "CREATE TABLE %s AS (SELECT * FROM %s)"
-        .formatted(identifier(copyName(view, "_copy")), identifier(view.name()));
+        .formatted(identifier(copyName(view)), identifier(view.name()));
   }
 
-  /** Whether the view's query still runs, and returns the types that the view stores. */
-  public static boolean isRefreshable(SqlOverHttp sql, Endpoint host, MaterializedView view)
+  /**
+   * Why no refresh can repair the view: its query fails, or returns other types than it stores.
+   *
+   * @param with empty, or a WITH clause that stands for a table as it will be
+   */
+  public static Optional<String> obstacle(
+      SqlOverHttp sql, Endpoint host, MaterializedView view, String with)
       throws InterruptedException {
-    return queryError(sql, host, view).isEmpty() && changedType(sql, host, view).isEmpty();
+    String query = with.isEmpty() ? view.sql() : with + "SELECT * FROM (" + view.sql() + "\n)";
+    Optional<String> error = queryError(sql, host, query);
+    return error.isPresent()
+        ? error.map("its query fails (%s)"::formatted)
+        : changedType(sql, host, view, with).map("its query returns %s"::formatted);
   }
 
   /** Names a column whose type differs from the query's, since a view keeps its first types. */
-  private static Optional<String> changedType(SqlOverHttp sql, Endpoint host, MaterializedView view)
+  private static Optional<String> changedType(
+      SqlOverHttp sql, Endpoint host, MaterializedView view, String with)
       throws InterruptedException {
     SqlResult stored;
     SqlResult computed;
     try {
       stored = sql.query(host, "SELECT * FROM " + identifier(view.name()) + " LIMIT 0");
-      computed = sql.query(host, "SELECT * FROM (" + view.sql() + "\n) LIMIT 0");
+      computed = sql.query(host, with + "SELECT * FROM (" + view.sql() + "\n) LIMIT 0");
     } catch (SqlFailure e) {
       return Optional.empty();
     }
@@ -155,10 +149,10 @@ public final class ViewRestart {
   }
 
   /** Why the server rejects the view's query; empty if it does not, or cannot be asked. */
-  static Optional<String> queryError(SqlOverHttp sql, Endpoint host, MaterializedView view)
+  static Optional<String> queryError(SqlOverHttp sql, Endpoint host, String query)
       throws InterruptedException {
     try {
-      sql.query(host, "EXPLAIN " + view.sql());
+      sql.query(host, "EXPLAIN " + query);
       return Optional.empty();
     } catch (SqlFailure e) {
       return Optional.of(e)
@@ -167,12 +161,8 @@ public final class ViewRestart {
     }
   }
 
-  /**
-   * Ends with the time of the last refresh. A name that is cut gains a hash, which tells it apart.
-   *
-   * @param suffix of five bytes at most
-   */
-  public static String copyName(MaterializedView view, String suffix) {
+  /** Ends with the time of the last refresh. A name that is cut gains a hash. */
+  private static String copyName(MaterializedView view) {
     String prefix = view.name();
     String hash = "";
     while ((prefix + hash).getBytes(StandardCharsets.UTF_8).length > MAX_PREFIX_BYTES) {
@@ -182,7 +172,7 @@ public final class ViewRestart {
     String stamp = String.valueOf(view.lastFinish()).replaceAll("\\D", "");
     return prefix
         + hash
-        + suffix
+        + "_copy"
         + (stamp.isEmpty() ? "" : "_" + stamp.substring(0, Math.min(STAMP_DIGITS, stamp.length())));
   }
 }

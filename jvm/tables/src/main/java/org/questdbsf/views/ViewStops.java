@@ -1,10 +1,8 @@
 package org.questdbsf.views;
 
-import java.time.Instant;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -21,8 +19,8 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Wait;
 
 /**
- * Names the materialized views that a statement has stopped or left wrong. Call it once the table
- * has applied the statement. It never fails, because the statement has succeeded.
+ * Names the materialized views that a statement has stopped. Call it once the table has
+ * applied the statement. It never fails, because the statement has succeeded.
  */
 public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnings) {
   /**
@@ -31,44 +29,13 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnin
    */
   public static final long INVALIDATION_MILLIS = 2_000;
 
-  /** The rows of an INSERT. Is asked only if a view joins their table. */
-  public interface AddedRows {
-    /** Their first timestamp; {@link Instant#MIN} if it is unknown. */
-    Instant oldest() throws SqlFailure, InterruptedException;
-  }
-
-  /** Finds what is wrong with a view that stays valid. Is asked about a view after its base. */
-  public interface ValidViewCheck {
-    Optional<Warning> warningOf(MaterializedView view) throws InterruptedException;
-  }
-
-  /**
-   * After a statement that cannot stop a view, such as an INSERT: warns as an append does, but only
-   * once in this process.
-   *
-   * @param names the tables and views that the statement has changed or created
-   * @param added null for a statement that only defines or configures them
-   */
-  public void afterAddition(Collection<String> names, AddedRows added) {
+  /** After a statement that cannot stop a view: names each invalid one, once in this process. */
+  public void afterAddition(Collection<String> names) {
     leniently(
         names,
         () -> {
-          ViewList all = ViewList.ifAllowed(sql, host);
-          List<MaterializedView> views = all.withDependents(over(names));
-          for (MaterializedView view : views) {
-            if (view.isInvalid()) {
-              warnOnce(ViewRestart.warning(sql, host, view));
-            }
-            if (added == null) {
-              ViewFaults.atMidnightChange(view).ifPresent(this::warnOnce);
-            }
-          }
-          ShortTtl.warnings(all, views, Retention.of(sql, host, views)).forEach(this::warnOnce);
-          for (String name : names) {
-            if (added != null && !all.joining(name).isEmpty()) {
-              ViewFaults.joining(sql, host, all, name, added.oldest()).forEach(this::warnOnce);
-            }
-          }
+          List<MaterializedView> views = ViewList.ifAllowed(sql, host).withDependents(over(names));
+          ViewFaults.invalid(sql, host, views).forEach(this::warnOnce);
         });
   }
 
@@ -98,25 +65,15 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnin
   }
 
   /**
-   * After a statement that removes or changes rows, columns or tables.
+   * After a statement that is meant to end or restart a base, such as DROP TABLE.
    *
    * @param waits whether to wait for refreshes, behind which the server may have queued its verdict
    */
   public void afterChange(Collection<String> names, boolean waits) {
-    afterChange(names, waits, view -> Optional.empty());
+    leniently(names, () -> warnOfChanged(names, waits));
   }
 
-  /** As the other {@code afterChange}, for a statement that can leave a view valid but wrong. */
-  public void afterChange(Collection<String> names, boolean waits, ValidViewCheck check) {
-    leniently(names, () -> warnOfChanged(names, waits, check));
-  }
-
-  /** As {@link #afterChange}, and names the valid views that keep a column's old type. */
-  public void afterTypeChange(Collection<String> names, boolean waits) {
-    afterChange(names, waits, view -> ViewRestart.oldTypeWarning(sql, host, view));
-  }
-
-  private void warnOfChanged(Collection<String> names, boolean waits, ValidViewCheck check)
+  private void warnOfChanged(Collection<String> names, boolean waits)
       throws SqlFailure, InterruptedException {
     ViewList listed = ViewList.ifAllowed(sql, host);
     Predicate<MaterializedView> isOverThem = over(names);
@@ -139,14 +96,11 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnin
       // A view that only joins the table stays valid until its next refresh fails.
       if (view.isInvalid()
           || stopped.contains(Names.fold(view.base()))
-          || ViewRestart.queryError(sql, host, view).isPresent()) {
+          || ViewRestart.queryError(sql, host, view.sql()).isPresent()) {
         stopped.add(Names.fold(view.name()));
         warnings.accept(ViewRestart.warning(sql, host, view));
-      } else {
-        check.warningOf(view).ifPresent(warnings);
       }
     }
-    ViewFaults.joining(listed.without(stopped), names).forEach(warnings);
   }
 
   /** Returns false after a warning that a view is suspended, or too slow to tell. */

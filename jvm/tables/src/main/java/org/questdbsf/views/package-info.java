@@ -8,11 +8,10 @@
  *   <li>{@link org.questdbsf.views.CatchUp} is the rule for visibility: it waits for tables and
  *       views, and returns a {@code Lag} for each that stays behind. {@code LenientWait} turns
  *       those into warnings. {@code RequestedRefresh} waits for a user's REFRESH.
- *   <li>{@code ViewStops} finds the views that a statement has stopped or left wrong, and {@code
- *       ViewWatch} those that do not follow a stream or an append. A {@code Horizon} says which
- *       rows are too old for a view, from its REFRESH LIMIT or a {@code Retention}. A {@code
- *       TimeJoin} says which rows of a joined table are too new to matter. {@code ViewFaults},
- *       {@code ViewRestart} and {@code ShortTtl} word the warnings.
+ *   <li>{@code ViewStops} finds the views that a statement has stopped, and {@code ViewWatch} those
+ *       that do not follow a stream or an append. A {@code Horizon} says which rows are too old for
+ *       a view, from a {@code Retention}. {@code ViewFaults} and {@code ViewRestart} word the
+ *       warnings. {@code ShortTtl} rejects a TTL that is too short for a view.
  * </ul>
  *
  * <p>Must not depend on: reads, statements or staged writes.

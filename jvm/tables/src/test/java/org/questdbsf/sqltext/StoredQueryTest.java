@@ -1,8 +1,6 @@
 package org.questdbsf.sqltext;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -49,19 +47,6 @@ class StoredQueryTest {
             "SELECT x -- it's\r\nFROM a WHERE k = '/*' UNION b", "a,b",
             "SELECT x /* it's */ FROM a WHERE k != ''", "a",
             "SELECT x FROM a /* JOIN b", "a"));
-  }
-
-  @Test
-  void onlyCodeMakesAJoin() {
-    StoredQuery byTime = StoredQuery.of("a ASOF /* /* */ on */ JOIN \"R\" WHERE k = 'join'");
-    assertTrue(byTime.hasJoinByTime());
-    assertFalse(byTime.hasJoinByKeys());
-    assertEquals(List.of("a"), byTime.withoutJoinsByTime("r").tables());
-    assertEquals(List.of("a", "r"), byTime.withoutJoinsByTime("a").tables());
-    assertTrue(StoredQuery.of("a LT JOIN r ON k").hasJoinByKeys());
-    StoredQuery byKeys = StoredQuery.of("a CROSS JOIN r -- ASOF JOIN r");
-    assertTrue(byKeys.hasJoinByKeys());
-    assertFalse(byKeys.hasJoinByTime());
   }
 
   @Test

@@ -93,7 +93,7 @@ class ConflictsTest extends WithDays {
 
   private void deleteInThreeBatches() throws InterruptedException {
     RowFilter old = new RowFilter("v = 1", "v = 1", Set.of("v"));
-    prepared(new Replaced.Matching(TimeRanges.all(), old)).delete(true);
+    prepared(new Replaced.Matching(TimeRanges.all(), old)).delete();
   }
 
   @Test
@@ -226,7 +226,7 @@ class ConflictsTest extends WithDays {
     create("");
     gateway.rewrite = body -> body.replace("/DAY/", "/4 HOURS/");
     assertRefused("partitioned by 4 HOURS, which this release", () -> replaceThird("a"));
-    assertRefused("4 HOURS", () -> prepared(new Replaced.Times(THIRD)).delete(true));
+    assertRefused("4 HOURS", () -> prepared(new Replaced.Times(THIRD)).delete());
     assertSum(120);
   }
 
@@ -258,7 +258,7 @@ class ConflictsTest extends WithDays {
   void aSuspendedTableGetsNoRemoval() {
     create("");
     server.sql("ALTER TABLE " + table + " SUSPEND WAL");
-    assertRefused("RESUME WAL", () -> prepared(new Replaced.Times(THIRD)).delete(true));
+    assertRefused("RESUME WAL", () -> prepared(new Replaced.Times(THIRD)).delete());
     sql("ALTER TABLE {} RESUME WAL");
     assertSum(120);
   }
@@ -267,7 +267,7 @@ class ConflictsTest extends WithDays {
   void aDeleteNeedsNoGrantToCreateTables() throws Exception {
     create("");
     gateway.answer("CREATE TABLE", SqlGateway.Answer.error(400, "Access denied"));
-    prepared(new Replaced.Times(THIRD)).delete(true);
+    prepared(new Replaced.Times(THIRD)).delete();
     assertSum(96);
   }
 

@@ -3,6 +3,7 @@ package org.questdbsf.staged;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.EngineContext;
@@ -49,6 +50,10 @@ final class DrivenWrite {
 
   void warnThrough(Consumer<Warning> listener) {
     write.warnThrough(listener);
+  }
+
+  void allow(Allowed lifted) {
+    write.allowingForViews(lifted);
   }
 
   void showStepsThrough(Consumer<String> listener) {
@@ -99,8 +104,8 @@ final class DrivenWrite {
     open.commit(sent);
   }
 
-  void delete(boolean savesHistory) throws InterruptedException {
-    prepared.delete(savesHistory);
+  void delete() throws InterruptedException {
+    prepared.delete();
   }
 
   void stop() {

@@ -55,6 +55,18 @@ class MergeCommitTest extends WithDays {
   }
 
   @Test
+  void itMayNotShrinkABucketThatHasPartlyExpired() throws Exception {
+    create(KEYS);
+    createView("_d", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1M");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    assertRejected(ErrorCode.VIEW_HISTORY_LOST, "'{}_v'", () -> merge(reading(), 1, UPDATE));
+    sql("DROP MATERIALIZED VIEW {}_v");
+    merge(reading(), 1, UPDATE);
+    assertSum(97);
+  }
+
+  @Test
   void itIsOneTransactionBesideAFeed() throws Exception {
     create(KEYS);
     DrivenWrite write = reading();

@@ -94,7 +94,7 @@ class RewriteTest extends WithMeters {
           }
           return null;
         };
-    write.delete(/* savesHistory= */ true);
+    write.delete();
     assertSum(120);
     assertEquals(240L, value("SELECT count() FROM {}"));
     assertEquals(List.of(96L, 96L, 48L), staged);

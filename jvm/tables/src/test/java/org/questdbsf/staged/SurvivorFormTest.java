@@ -163,7 +163,7 @@ class SurvivorFormTest extends WithMeters {
     sql("INSERT INTO {} SELECT dateadd('d', 1, ts), 'b', 7, NULL FROM {} WHERE ts IN '2026-01-11'");
     DrivenWrite write = prepared(new Replaced.Times(THIRD));
     onceBefore(DROP, write::stop);
-    write.delete(/* savesHistory= */ false);
+    write.delete();
     delete(meter("none", TimeRanges.all()));
     assertSum(ALL - 24 * 101);
   }

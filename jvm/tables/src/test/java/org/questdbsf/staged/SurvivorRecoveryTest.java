@@ -325,17 +325,6 @@ class SurvivorRecoveryTest extends WithMeters {
     assertWarned(WarningCode.OVERWRITE_UNFINISHED, "Its new rows are in table");
   }
 
-  @Test
-  void aRecoveryNamesAViewThatJoinsTheTable() throws Exception {
-    failWholePartition();
-    sql("CREATE TABLE {}_base (LIKE {})");
-    sql(
-        "CREATE MATERIALIZED VIEW {}_v WITH BASE {}_base AS (SELECT b.ts, sum(t.v) v FROM {}_base b"
-            + " JOIN {} t ON k SAMPLE BY 1d)");
-    writeElsewhere();
-    assertWarned(WarningCode.VIEW_JOIN_NOT_REFRESHED, "view '{}_v'", "table '{}'");
-  }
-
   @ParameterizedTest
   @CsvSource({DROP + ", false", INSERT + " INTO \"{}\", true"})
   void lostStagedRowsMatterOnlyAfterTheDrop(String failed, boolean isGap) throws Exception {

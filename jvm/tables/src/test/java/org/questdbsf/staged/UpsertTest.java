@@ -85,7 +85,7 @@ class UpsertTest extends WithDays {
     assertFalse(wasSent("row_number()"));
     onceBefore(DROP, () -> sql("INSERT INTO {} VALUES ('2026-01-12T01', 'a', 1, '')"));
     assertRefused(
-        "may have been removed", () -> prepared(new Replaced.Times(newYork)).delete(true));
+        "may have been removed", () -> prepared(new Replaced.Times(newYork)).delete());
   }
 
   @Test

@@ -1,26 +1,31 @@
 package org.questdbsf.staged;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
+import static org.questdbsf.error.ErrorCode.VIEW_LEFT_STALE;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
-import org.questdbsf.fixture.Warnings;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -67,36 +72,34 @@ class ValidViewsTest extends WithDays {
   }
 
   @Test
-  void aPartlyExpiredBucketIsSavedBeforeItsSurvivorsReturn() throws Exception {
-    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1M");
-    for (String hour : List.of("2026-01-12T05", "2026-01-13T05")) {
-      sql("ALTER TABLE {} SET TTL " + (hour.contains("12T") ? 3 : 2) + " DAYS");
-      prepared(new Replaced.Times(times(hour + ":00:00Z", hour + ":30:00Z"))).delete(true);
-      assertEquals(120L, sumOf("_v_saved_history"));
-    }
-    Warnings.assertAny(
-        warnings.subList(0, 1), WarningCode.VIEW_ROWS_SAVED, "'" + table + "_v_saved_history'");
+  void survivorsMayNotReturnToAPartlyExpiredBucket() throws Exception {
+    createView(
+        "_v",
+        "",
+        "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d ALIGN TO CALENDAR TIME ZONE 'America/New_York'");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    Replaced afternoon = new Replaced.Times(times("2026-01-11T12:00:00Z", "2026-01-12T00:00:00Z"));
+    allow(VIEW_LEFT_STALE);
+    assertRejected(VIEW_HISTORY_LOST, "again", () -> prepared(afternoon).delete());
   }
 
   @Test
-  void aReplacedDayIsCopiedIfItsJoinedRowsHaveExpired() throws Exception {
-    sql("CREATE TABLE {}_rates AS (SELECT ts, v rate FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
-    server.awaitApplied(table + "_rates");
-    createView(
-        "_v",
-        "WITH BASE {}",
-        "SELECT a.ts, sum(a.v * r.rate) v FROM {} a JOIN {}_rates r ON ts SAMPLE BY 1d");
-    sql("ALTER TABLE {}_rates SET TTL 1 DAY");
-    server.awaitApplied(table + "_rates");
-    replaceThird("b");
-    assertEquals(
-        24L, sumOf(warnings.get(0).message().split("saved in table '" + table)[1].split("'")[0]));
+  void anErasureMustNotNameTimesThatOnlyTheViewHas() throws Exception {
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    sql("INSERT INTO {} VALUES ('2026-01-10', 'b', 1000, ''), ('2026-01-12', 'b', 1000, '')");
+    assertTrueEventually(() -> sumOf("_v").equals(2120L), "the view has the rows");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    RowFilter customer = new RowFilter("k = 'b'", "k = 'b'", Set.of("k"));
+    Replaced always = new Replaced.Matching(TimeRanges.all(), customer);
+    assertRejected(VIEW_HISTORY_LOST, "no longer produce", () -> prepared(always).delete());
+    prepared(new Replaced.Matching(THIRD, customer)).delete();
+    assertEquals(List.of(1120L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test
   void aDeletedDayLeavesTheViewIfARangeReachesIt() throws Exception {
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
-    prepared(new Replaced.Times(THIRD)).delete(true);
+    prepared(new Replaced.Times(THIRD)).delete();
     assertEquals(List.of(96L, List.of()), List.of(sumOf("_v"), warnings));
     assertFalse(wasSent("FULL"));
   }
@@ -104,14 +107,17 @@ class ValidViewsTest extends WithDays {
   /** QuestDB 10.4 refreshes no range in which the base has no partition. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aDayThatNoRangeReachesTakesAFullRefreshOrIsNamed(boolean history) throws Exception {
+  void aDayThatNoRangeReachesTakesAFullRefresh(boolean history) throws Exception {
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
     sql("ALTER TABLE {} SET TTL " + (history ? 3 : 30) + " DAYS");
     gateway.restate = query -> query.contains(" RANGE FROM ") ? "SELECT 1" : query;
-    prepared(new Replaced.Times(THIRD)).delete(true);
-    assertEquals(history ? 120L : 96L, sumOf("_v"));
-    assertEquals(
-        history, warnings.stream().anyMatch(one -> one.message().contains("DROP PARTITION")));
+    Executable delete = () -> prepared(new Replaced.Times(THIRD)).delete();
+    if (history) {
+      assertRejected(VIEW_HISTORY_LOST, "full refresh", delete);
+      allow(VIEW_HISTORY_LOST);
+    }
+    assertDoesNotThrow(delete);
+    assertEquals(List.of(history ? 72L : 96L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test
@@ -124,23 +130,26 @@ class ValidViewsTest extends WithDays {
   }
 
   @Test
-  void retentionStillTakesTheRowsFromTheViewsAndSavesThem() throws Exception {
+  void aDeleteOfTheOldestRowsTakesThemFromTheViews() throws Exception {
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
     createView("_m", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1M");
     // After FORCE DROP of the first partition, a server is wrong about the table's first time.
     gateway.restate =
         query -> query.contains(DROP) ? "ALTER TABLE " + table + " SET TTL 2 DAYS" : query;
     gateway.rule = statement -> null;
-    prepared(new Replaced.Times(times(null, "2026-01-12T00:00:00Z"))).delete(true);
-    assertEquals(List.of(72L, 48L), List.of(sumOf("_v"), sumOf("_v_saved_history")));
-    assertEquals(List.of(72L, 120L), List.of(sumOf("_m"), sumOf("_m_saved_history")));
+    prepared(new Replaced.Times(times(null, "2026-01-12T00:00:00Z"))).delete();
+    assertEquals(List.of(72L, 72L), List.of(sumOf("_v"), sumOf("_m")));
   }
 
   @Test
-  void rowsAfterTheLastOfTheBaseAreNamedIfHistoryForbidsAFullRefresh() throws Exception {
+  void rowsAfterTheLastOfTheBaseNeedAFullRefresh() throws Exception {
     createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1h");
     sql("ALTER TABLE {} SET TTL 3 DAYS");
-    commit(prepared(new Replaced.Times(LAST)), "2026-01-14T00:00", 1, "b", 5);
+    Executable shorter =
+        () -> commit(prepared(new Replaced.Times(LAST)), "2026-01-14T00:00", 1, "b", 5);
+    assertRejected(VIEW_HISTORY_LOST, "full refresh", shorter);
+    allow(VIEW_LEFT_STALE);
+    assertDoesNotThrow(shorter);
     assertEquals(124L, sumOf("_v"));
     assertWarned(WarningCode.VIEW_INVALID, "'{}_v' may show old rows");
     assertWarned(WarningCode.VIEW_INVALID, "erases the rows");
@@ -187,7 +196,7 @@ class ValidViewsTest extends WithDays {
     if (overwrites) {
       commit(prepared(new Replaced.Times(LAST)), "2026-01-14T00:00", 1, "b", 5);
     } else {
-      prepared(new Replaced.Times(LAST)).delete(true);
+      prepared(new Replaced.Times(LAST)).delete();
     }
     assertEquals(List.of(sum, sum, List.of()), List.of(sumOf("_v"), sumOf("_w"), warnings));
   }
@@ -229,7 +238,7 @@ class ValidViewsTest extends WithDays {
     createLimitedView();
     createView("_w", "", "SELECT ts, sum(v) v FROM {}_v SAMPLE BY 1d");
     keepRowsInFullRefresh(/* acceptsDrop= */ false);
-    prepared(new Replaced.Times(LAST)).delete(true);
+    prepared(new Replaced.Times(LAST)).delete();
     assertEquals(120L, sumOf("_v"));
     assertWarned(WarningCode.VIEW_INVALID, "ALTER MATERIALIZED VIEW \"{}_v\" DROP PARTITION WHERE");
     assertWarned(WarningCode.VIEW_INVALID, "'{}_w' may show old rows");

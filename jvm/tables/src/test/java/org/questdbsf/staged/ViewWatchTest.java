@@ -3,8 +3,6 @@ package org.questdbsf.staged;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.questdbsf.fixture.Database.assertTrueEventually;
-import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -14,7 +12,6 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.metadata.TableCache;
@@ -23,7 +20,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
-import org.questdbsf.statement.StatementRun;
 import org.questdbsf.views.ViewWatch;
 
 /** A write names each valid view that does not follow its rows. */
@@ -60,38 +56,6 @@ class ViewWatchTest extends WithDays {
     wrote(Instant.parse(horizon).minusSeconds(2));
     assertEquals(1, warnings.size(), warnings::toString);
     assertWarned(WarningCode.VIEW_ROWS_LOST, fact);
-  }
-
-  private String lastAdvice() {
-    return warnings.get(warnings.size() - 1).message().split("run: ")[1];
-  }
-
-  @Test
-  void aRowBeforeTheRefreshLimitIsNamedAlsoIfItPrecedesTheFirstLook() throws Exception {
-    create("");
-    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
-    alterView("SET REFRESH LIMIT 2 DAYS");
-    sql("INSERT INTO {} VALUES ('2026-01-11T05:00', 'b', 1000, '')");
-    wrote(Instant.parse("2026-01-11T05:00:00Z"));
-    look();
-    assertWarned(WarningCode.VIEW_REFRESH_LIMIT, "'{}_v'");
-    List.of(lastAdvice().split("; ")).forEach(this::sql);
-    assertEquals(
-        1L, value("SELECT count() FROM tables() WHERE starts_with(table_name, '{}_v_copy')"));
-    assertTrueEventually(() -> sumOf("_v").equals(1120L), "the view has the row");
-  }
-
-  @Test
-  void theRefreshLimitMovesWhileAStreamIsIdle() throws Exception {
-    create("");
-    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
-    alterView("SET REFRESH LIMIT 2 DAYS");
-    look();
-    wrote(Instant.now().minus(1, ChronoUnit.DAYS));
-    assertEquals(List.of(), warnings);
-    clock.passMillis(2 * 86_400_000L);
-    wrote(Instant.now().minus(1, ChronoUnit.DAYS));
-    assertWarned(WarningCode.VIEW_REFRESH_LIMIT);
   }
 
   @Test
@@ -190,41 +154,19 @@ class ViewWatchTest extends WithDays {
     assertTrue(listsAfterLookup(true));
     assertFalse(listsAfterLookup(true));
     assertTrue(listsAfterLookup(false));
-    for (String source : List.of("{}_base a JOIN {} r ON ts", "{} a JOIN {}_base r ON ts")) {
-      sql("DROP MATERIALIZED VIEW {}_v");
-      String query = "SELECT a.ts, sum(r.v) v FROM " + source + " SAMPLE BY 1d";
-      createView("_v", "WITH BASE " + source.split(" ")[0], query);
-      assertTrue(listsAfterLookup(true), source);
-      assertTrue(listsAfterLookup(true), source);
-    }
+    sql("DROP MATERIALIZED VIEW {}_v");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    assertTrue(listsAfterLookup(true));
+    assertTrue(listsAfterLookup(true));
   }
 
   @Test
-  void eachKindOfWriteNamesAViewThatJoinsItsTable() throws Exception {
+  void aTtlBelowABucketIsNamedAlsoIfTheRowPrecedesTheFirstLook() throws Exception {
     create("");
-    sql("CREATE TABLE {}_base AS (SELECT ts FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
-    server.awaitApplied(table + "_base");
-    createView(
-        "_v",
-        "WITH BASE {}_base",
-        "SELECT a.ts, sum(r.v) v FROM {}_base a JOIN {} r ON ts SAMPLE BY 1d");
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1M");
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    wrote(Instant.parse("2026-01-14T05:00:00Z"));
     look();
-    replaceThird("a");
-    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
-    for (String statement :
-        List.of(
-            "ALTER TABLE {} ADD COLUMN more INT",
-            "INSERT INTO {} (ts, v) VALUES ('2026-01-10', 10)",
-            "UPDATE {} SET v = 20 WHERE v = 10")) {
-      StatementRun.run(
-          statement.replace("{}", table), config, EngineContext.shared(), true, warnings::add);
-    }
-    assertEquals(4, warnings.size(), warnings::toString);
-    warnings.forEach(
-        one ->
-            assertNames(
-                one.toString(), WarningCode.VIEW_JOIN_NOT_REFRESHED, "view '" + table + "_v'"));
-    sql(lastAdvice().replace("START", "2026-01-10").replace("END", "2026-01-15"));
-    assertTrueEventually(() -> sumOf("_v").equals(sumOf("")), "the view has the changes");
+    assertWarned(WarningCode.VIEW_ROWS_LOST, "'{}_v'");
   }
 }

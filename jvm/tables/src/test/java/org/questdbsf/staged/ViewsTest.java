@@ -3,25 +3,27 @@ package org.questdbsf.staged;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
+import static org.questdbsf.error.ErrorCode.VIEW_LEFT_STALE;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.BucketLength;
-import org.questdbsf.views.ShortTtl;
 
-/** A materialized view follows its table, unless that would erase its history. */
+/** A materialized view follows its table, or the statement is rejected. */
 class ViewsTest extends WithDays {
   private void sampledView(String suffix, String base, String bucket) throws InterruptedException {
     createView(suffix, "", "SELECT ts, sum(v) v FROM {}%s SAMPLE BY %s".formatted(base, bucket));
@@ -47,7 +49,7 @@ class ViewsTest extends WithDays {
         "1d|DROP PARTITION LIST '2026-01-11'",
         "1M|DROP PARTITION LIST '2026-01-11'"
       })
-  void historyStaysAndIsNamed(String bucket, String loss) throws Exception {
+  void historyRejectsARewriteUnlessTheViewIsLeft(String bucket, String loss) throws Exception {
     create("");
     sampledView("_v", "", bucket);
     sql("ALTER TABLE {} " + loss);
@@ -60,12 +62,12 @@ class ViewsTest extends WithDays {
                             "SELECT view_status FROM materialized_views() WHERE view_name ="
                                 + " '{}_v'")),
         "the server has noticed");
+    assertRejected(VIEW_HISTORY_LOST, "allow=VIEW_LEFT_STALE", () -> replaceThird("a"));
+    allow(VIEW_LEFT_STALE);
     replaceThird("a");
     assertFalse(wasSent("REFRESH"));
     assertEquals(120L, sumOf("_v"));
     assertWarned(WarningCode.VIEW_INVALID, "'{}_v' is invalid");
-    assertEquals(
-        loss.contains("TTL"), warnings.get(0).message().startsWith("This change will stop"));
 
     String[] advice = warnings.get(warnings.size() - 1).message().split("run: ")[1].split("; ");
     Stream.of(advice).forEach(server::sql);
@@ -95,25 +97,49 @@ class ViewsTest extends WithDays {
                 .equals(
                     value("SELECT view_status FROM materialized_views() WHERE view_name = '{}_v'")),
         "the server has noticed");
-    prepared(new Replaced.Times(times(null, "2026-01-11T00:00:00Z"))).delete(false);
-    assertEquals(120L, sumOf("_v"));
-    assertWarned(WarningCode.VIEW_INVALID, "DOUBLE for its LONG column 'v'");
+    allow(VIEW_HISTORY_LOST);
+    assertRejected(VIEW_LEFT_STALE, "DOUBLE for its LONG column 'v'", () -> deleteBefore(11));
+  }
+
+  private void deleteBefore(int day) throws InterruptedException {
+    prepared(new Replaced.Times(times(null, "2026-01-" + day + "T00:00:00Z"))).delete();
   }
 
   @Test
-  void eachRetentionAddsToOneTableOfSavedRows() throws Exception {
+  void givenUpHistoryLeavesEachViewOfAChain() throws Exception {
     create("");
     sampledView("_v", "", "1h");
-    sampledView("_m", "", "1M");
-    for (String end : List.of("2026-01-11", "2026-01-11", "2026-01-13")) {
-      prepared(new Replaced.Times(times(null, end + "T00:00:00Z"))).delete(true);
-    }
-    assertEquals(List.of(48L, 72L), List.of(sumOf("_v"), sumOf("_v_saved_history")));
-    assertEquals(List.of(48L, 120L), List.of(sumOf("_m"), sumOf("_m_saved_history")));
-    assertWarned(WarningCode.VIEW_ROWS_SAVED, "SET TTL", ShortTtl.SAFE_TTL);
-    prepared(new Replaced.Times(TimeRanges.all())).delete(false);
-    assertEquals(
-        List.of(0L, 72L), List.of(value("SELECT count() FROM {}_v"), sumOf("_v_saved_history")));
+    sampledView("_w", "_v", "1d");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    allow(VIEW_HISTORY_LOST);
+    replaceThird("a");
+    assertEquals(List.of(120L, 120L, List.of()), List.of(sumOf("_v"), sumOf("_w"), warnings));
+    assertEquals(0L, value("SELECT count() FROM {}_w WHERE ts IN '2026-01-10'"));
+  }
+
+  @Test
+  void aRewriteWhoseNewRowsMakeOthersExpireIsRejected() throws Exception {
+    create("");
+    sampledView("_v", "", "1d");
+    sql("ALTER TABLE {} SET TTL 4 DAYS");
+    Replaced days = new Replaced.Times(times("2026-01-14T00:00:00Z", "2026-01-16T00:00:00Z"));
+    assertRejected(
+        VIEW_HISTORY_LOST, "oldest rows", () -> commit(prepared(days), "2026-01-14", 25, "a", 1));
+    commit(prepared(days), "2026-01-14", 24, "a", 2);
+    assertEquals(List.of(144L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"_saved_history", "_saved_history_1", "_kept_20260101000000000_2"})
+  void aDeleteWaitsUntilAnOldCopyIsRenamedAndMakesNone(String copy) throws Exception {
+    create("");
+    sampledView("_v", "", "1h");
+    sql("CREATE TABLE {}_v" + copy + " AS (SELECT * FROM {}_v)");
+    String error = assertRejected(ErrorCode.TABLE_MISMATCH, copy, () -> deleteBefore(11));
+    execute(error.split("run: ")[1]);
+    deleteBefore(11);
+    assertEquals(List.of(96L, List.of()), List.of(sumOf("_v"), warnings));
+    assertEquals(3L, value("SELECT count() FROM tables() WHERE starts_with(table_name, '{}')"));
   }
 
   @ParameterizedTest
@@ -125,33 +151,36 @@ class ViewsTest extends WithDays {
     assertEquals(List.of(144L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
-  @ParameterizedTest
-  @CsvSource({"a", "b"})
-  void rowsBeforeARefreshLimitAreHistory(String key) throws Exception {
+  @Test
+  void rowsBeforeARefreshLimitAreHistory() throws Exception {
     create(KEYS);
-    sampledView("_v", "", "1d");
+    sampledView("_v", "", "1M");
     sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH LIMIT 7 DAYS");
     server.awaitApplied(table + "_v");
-    replaceThird(key);
-    assertEquals(120L, sumOf("_v"));
-    assertWarnedOfRefreshLimit();
+    assertRejected(VIEW_HISTORY_LOST, "REFRESH LIMIT", () -> replaceThird("b"));
+    assertRejected(VIEW_HISTORY_LOST, "REFRESH LIMIT", () -> deleteBefore(11));
+    replaceThird("a");
+    assertEquals(List.of(120L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test
-  void aDeleteSavesNoViewThatIsBehind() throws Exception {
+  void aViewThatCannotBeReadRejectsADelete() throws Exception {
     create("");
     sampledView("_v", "", "1d");
-    AtomicInteger lagging = new AtomicInteger(6);
-    AtomicBoolean wasEarly = new AtomicBoolean();
-    gateway.restate =
-        query -> {
-          wasEarly.compareAndSet(false, query.contains("_saved_history") && lagging.get() > 0);
-          return query.contains("materialized_views") && lagging.getAndDecrement() > 0
-              ? query.replace("refresh_base_table_txn", "0L")
-              : query;
-        };
-    prepared(new Replaced.Times(times(null, "2026-01-11T00:00:00Z"))).delete(true);
-    assertEquals(List.of(24L, false), List.of(sumOf("_v_saved_history"), wasEarly.get()));
+    gateway.answer("_v\" s WHERE", SqlGateway.Answer.error(400, "Access denied"));
+    assertRejected(VIEW_LEFT_STALE, "could not be compared", () -> deleteBefore(11));
+  }
+
+  @Test
+  void aLiveViewRejectsARemoval() throws Exception {
+    create(KEYS);
+    sampledView("_v", "", "1d");
+    gateway.restate = query -> query.contains("live_views()") ? "SELECT 'running' name" : query;
+    assertRejected(VIEW_LEFT_STALE, "Live view 'running'", () -> deleteBefore(11));
+    replaceThird("a");
+    allow(VIEW_LEFT_STALE);
+    deleteBefore(11);
+    assertEquals(List.of(120L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test
@@ -161,25 +190,21 @@ class ViewsTest extends WithDays {
     sql("ALTER TABLE {} SET TTL 3 DAYS");
     sql("ALTER TABLE {} SET TTL 30 DAYS");
     sql("INSERT INTO {} VALUES ('2026-01-10', 'a', 1, '')");
-    replaceThird("a");
-    assertEquals(24L, value("SELECT sum(v) FROM {}_v WHERE ts IN '2026-01-10'"));
-    assertWarned(WarningCode.VIEW_INVALID, "its base can no longer produce");
+    assertRejected(VIEW_HISTORY_LOST, "can no longer produce", () -> replaceThird("a"));
   }
 
   @Test
-  void historyIsSavedBeforeAnUpsertReachesIt() throws Exception {
+  void anExpiredBucketMayBeReloadedOnlyInFull() throws Exception {
     create(KEYS);
     sampledView("_v", "", "1d");
     sql("ALTER TABLE {} SET TTL 2 DAYS");
     sql("ALTER TABLE {} SET TTL 30 DAYS");
-    commit(
-        prepared(new Replaced.Times(times("2026-01-11T05:00:00Z", "2026-01-11T06:00:00Z"))),
-        "2026-01-11T05:00",
-        1,
-        "b",
-        2);
-    assertWarned(WarningCode.VIEW_ROWS_SAVED, "may erase the rows");
-    assertEquals(24L, sumOf("_v_saved_history"));
+    Replaced hour = new Replaced.Times(times("2026-01-11T05:00:00Z", "2026-01-11T06:00:00Z"));
+    assertRejected(
+        VIEW_HISTORY_LOST, "again", () -> commit(prepared(hour), "2026-01-11T05:00", 1, "b", 2));
+    Replaced day = new Replaced.Times(times("2026-01-11T00:00:00Z", "2026-01-12T00:00:00Z"));
+    commit(prepared(day), "2026-01-11T05:00", 1, "b", 2);
+    assertEquals(List.of(98L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   @Test
@@ -190,15 +215,16 @@ class ViewsTest extends WithDays {
     sampledView(suffix + 2, "", "1d");
     sql("ALTER TABLE {} SET TTL 3 DAYS");
     gateway.restate = query -> query.replace("last_refresh_finish_timestamp", "0::timestamp");
+    allow(VIEW_LEFT_STALE);
     replaceThird("a");
-    for (Warning warning : warnings.subList(2, 4)) {
+    for (Warning warning : warnings) {
       server.sql(warning.message().split("run: ")[1].split("; ")[0]);
     }
     assertEquals(2L, value("SELECT count() FROM tables() WHERE table_name ~ '^{}_v.*_copy'"));
   }
 
   @Test
-  void rowsBeforeTheTtlOfABaseViewAreSaved() throws Exception {
+  void rowsBeforeTheTtlOfABaseViewAreHistory() throws Exception {
     create(KEYS);
     sql(
         "CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) v FROM {} SAMPLE BY 1h) PARTITION BY"
@@ -206,20 +232,17 @@ class ViewsTest extends WithDays {
     sampledView("_w", "_v", "1d");
     sql("ALTER MATERIALIZED VIEW {}_v SET TTL 1 DAY");
     server.awaitApplied(table + "_v");
-    replaceThird("a");
-    assertWarned(WarningCode.VIEW_ROWS_SAVED, "TTL of its base '{}_v'");
-    assertEquals(24L, sumOf("_w_saved_history"));
+    assertRejected(VIEW_HISTORY_LOST, "that '{}_v' no longer has", () -> replaceThird("a"));
   }
 
   @Test
   void aBucketWithOnlyTextsCanHaveHistory() throws Exception {
     create(KEYS);
     sql("UPDATE {} SET note = 'first' WHERE ts = '2026-01-10'");
-    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, first(note) f FROM {} SAMPLE BY 1M)");
+    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, first(note) f, max(v) v FROM {} SAMPLE BY 1M)");
     assertTrueEventually(() -> value("SELECT count() FROM {}_v").equals(1L), "the view is filled");
     sql("ALTER TABLE {} SET TTL 3 DAYS");
-    replaceThird("a");
-    assertEquals("first", value("SELECT f FROM {}_v_saved_history"));
+    assertRejected(VIEW_HISTORY_LOST, "again", () -> replaceThird("a"));
   }
 
   @ParameterizedTest
@@ -236,14 +259,15 @@ class ViewsTest extends WithDays {
   }
 
   @Test
-  void anUpsertIntoABucketWithHistoryIsNamed() throws Exception {
+  void onlyGivingUpTheHistoryLetsAnUpsertIntoItsBucket() throws Exception {
     create(KEYS);
     sampledView("_v", "", "1M");
     sql("ALTER TABLE {} SET TTL 3 DAYS");
+    allow(VIEW_LEFT_STALE);
+    assertRejected(VIEW_HISTORY_LOST, "without the rows that '{}'", () -> replaceThird("a"));
+    allow(VIEW_HISTORY_LOST);
     replaceThird("a");
-    assertWarned(WarningCode.VIEW_INVALID, "a refresh of the bucket");
-    assertWarned(WarningCode.VIEW_ROWS_SAVED, "'{}_v_saved_history'");
-    assertEquals(120L, sumOf("_v_saved_history"));
+    assertEquals(List.of(120L, 120L, List.of()), List.of(sumOf(""), sumOf("_v"), warnings));
   }
 
   @Test
@@ -257,28 +281,61 @@ class ViewsTest extends WithDays {
     assertEquals(List.of(6L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
-  @Test
-  void rowsAreStillSavedAfterTheViewHasOtherColumns() throws Exception {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE {} SET v = 2 WHERE ts IN '2026-01-13'",
+        "ALTER TABLE {} DROP COLUMN note, k",
+        "ALTER TABLE {} RENAME COLUMN \"note\" TO remark",
+        "ALTER TABLE {} ALTER COLUMN note TYPE SYMBOL CAPACITY 64",
+        "ALTER TABLE {} DROP PARTITION LIST '2026-01-13'",
+        "TRUNCATE TABLE {}"
+      })
+  void aStatementIsFollowedUnlessThatErasesHistory(String statement) throws Exception {
     create("");
-    int day = 11;
-    for (String more : List.of("", ", count() n", ", avg(v) n")) {
-      sql("DROP MATERIALIZED VIEW IF EXISTS {}_v");
-      createView("_v", "", "SELECT ts, sum(v) v" + more + " FROM {} SAMPLE BY 1h");
-      prepared(new Replaced.Times(times(null, "2026-01-" + day++ + "T00:00:00Z"))).delete(true);
-    }
-    assertEquals(
-        List.of(48L, 24L, 48L),
-        List.of(sumOf("_v"), sumOf("_v_saved_history"), sumOf("_v_saved_history_1")));
+    sampledView("_v", "", "1d");
+    sampledView("_w", "_v", "1M");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    assertRejected(VIEW_HISTORY_LOST, "'{}_v'", () -> execute(statement));
+    sql("ALTER TABLE {} SET TTL 90 DAYS");
+    sql("INSERT INTO {} SELECT '2026-01-10'::timestamp, 'a', 24, 'old' FROM long_sequence(1)");
+    execute(statement);
+    assertEquals(Arrays.asList(sumOf(""), List.of()), Arrays.asList(sumOf("_w"), warnings));
+    execute("INSERT INTO {} (ts, v) VALUES ('2026-01-14', 1000)");
+    assertTrueEventually(() -> sumOf("").equals(sumOf("_w")), "the views go on");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "ALTER TABLE {} DROP COLUMN note, v|VIEW_LEFT_STALE|its query fails",
+        "ALTER TABLE {} RENAME COLUMN k TO j, v TO w|VIEW_LEFT_STALE|its query fails",
+        "ALTER TABLE {} ALTER COLUMN v TYPE DECIMAL(20,2)|VIEW_LEFT_STALE|its LONG column 'v'",
+        "RENAME TABLE {} TO {}_new|VIEW_LEFT_STALE|the old name",
+        "ALTER TABLE {} DROP PARTITION WHERE ts < '2026-01-12'|VIEW_HISTORY_LOST|oldest rows"
+      })
+  void aStatementThatNoHarmlessRefreshCanFollowIsRejected(
+      String statement, ErrorCode code, String fact) throws Exception {
+    create("");
+    sampledView("_v", "", "1d");
+    assertRejected(code, fact, () -> execute(statement));
+    allow(VIEW_LEFT_STALE);
+    execute(statement);
+    assertEquals(120L, sumOf("_v"));
+    assertWarned(WarningCode.VIEW_INVALID, "'{}_v'");
   }
 
   @Test
-  void rowsThatCannotBeSavedStayInTheView() throws Exception {
+  void aNewDefinitionMustServeTheViews() throws Exception {
     create("");
-    sampledView("_v", "", "1h");
-    gateway.answer("_saved_history", SqlGateway.Answer.error(400, "Access denied"));
-    prepared(new Replaced.Times(times(null, "2026-01-11T00:00:00Z"))).delete(true);
-    assertSum(96);
-    assertEquals(120L, sumOf("_v"));
-    assertWarned(WarningCode.VIEW_INVALID, "could not be saved");
+    sampledView("_v", "", "1d");
+    DrivenWrite write = prepared(new Replaced.All());
+    write.defineTable(
+        "CREATE TABLE %s (ts TIMESTAMP, k SYMBOL, v DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
+            .formatted(write.stagingName()));
+    assertRejected(
+        VIEW_LEFT_STALE, "DOUBLE for its LONG", () -> commit(write, "2026-01-12", 1, "a", 1));
   }
 }

@@ -7,14 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.function.Executable;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
@@ -25,6 +29,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.statement.StatementRun;
 
 /**
  * A table of five days from 10 January 2026, with the value 1 in each hour. SQL fills the staging
@@ -38,6 +43,7 @@ abstract class WithDays extends WithTestServer {
 
   final SqlGateway gateway = new SqlGateway();
   final List<Warning> warnings = new CopyOnWriteArrayList<>();
+  Allowed allowed = Allowed.NONE;
 
   @AfterEach
   void closeGateway() {
@@ -98,6 +104,7 @@ abstract class WithDays extends WithTestServer {
             timeoutMillis,
             engine);
     write.warnThrough(warnings::add);
+    write.allow(allowed);
     write.prepare();
     return write;
   }
@@ -152,11 +159,30 @@ abstract class WithDays extends WithTestServer {
         Stream.of(facts).map(one -> one.replace("{}", table)).toArray(String[]::new));
   }
 
-  /** The code depends on whether the change leaves the view valid. */
-  void assertWarnedOfRefreshLimit() {
-    if (!Warnings.codes(warnings).contains(WarningCode.VIEW_REFRESH_LIMIT)) {
-      assertWarned(WarningCode.VIEW_INVALID, "before its REFRESH LIMIT");
-    }
+  void allow(ErrorCode rule) {
+    allowed = new Allowed(Set.of(rule));
+  }
+
+  /** Runs a statement as {@code execute} does. */
+  void execute(String statement) {
+    String codes = allowed.codes().stream().map(code -> "allow=" + code + ";").findAny().orElse("");
+    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";" + codes);
+    StatementRun.run(
+        statement.replace("{}", table), config, EngineContext.shared(), true, warnings::add);
+  }
+
+  private Object transactions() {
+    return value("SELECT sequencerTxn FROM wal_tables() WHERE name = '{}'");
+  }
+
+  /** Asserts that a statement is rejected, and leaves the table and the view _v as they were. */
+  String assertRejected(ErrorCode code, String fact, Executable statement) {
+    List<Object> before = Arrays.asList(sumOf(""), sumOf("_v"), transactions());
+    SfException error = assertThrows(SfException.class, statement);
+    assertEquals(code, error.code(), error::getMessage);
+    assertTrue(error.detail().contains(fact.replace("{}", table)), error::getMessage);
+    assertEquals(before, Arrays.asList(sumOf(""), sumOf("_v"), transactions()));
+    return error.detail();
   }
 
   static void assertRefused(String words, Executable write) {

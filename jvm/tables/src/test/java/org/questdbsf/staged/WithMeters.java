@@ -55,7 +55,7 @@ abstract class WithMeters extends WithDays {
   }
 
   void delete(Replaced rows) throws InterruptedException {
-    prepared(rows).delete(/* savesHistory= */ true);
+    prepared(rows).delete();
   }
 
   List<String> unfinished() throws Exception {

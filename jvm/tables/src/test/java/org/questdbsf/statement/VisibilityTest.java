@@ -1,12 +1,10 @@
 package org.questdbsf.statement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
@@ -27,7 +26,6 @@ import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.Warnings;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.views.ShortTtl;
 
 /** A statement sees what the server had acknowledged, or warns. In SQL, {} is the table. */
 class VisibilityTest extends WithTestServer {
@@ -39,6 +37,7 @@ class VisibilityTest extends WithTestServer {
   private final List<Warning> warnings = new CopyOnWriteArrayList<>();
   private final AtomicInteger polls = new AtomicInteger();
   private boolean waits = true;
+  private String keys = "";
 
   @BeforeEach
   void createTable() {
@@ -61,7 +60,7 @@ class VisibilityTest extends WithTestServer {
   }
 
   private List<List<Object>> run(String statement) {
-    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
+    SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";" + keys);
     return StatementRun.run(statement.replace("{}", table), config, context, waits, warnings::add)
         .rows();
   }
@@ -224,11 +223,15 @@ class VisibilityTest extends WithTestServer {
     "1h, Africa/Cairo, 0",
     "1d, Europe/Paris, 0"
   })
-  void aBucketThatMayBeginAtAClockChangeWarns(String bucket, String zone, int warned) {
-    createView("_v", "", "", bucket + " ALIGN TO CALENDAR TIME ZONE '" + zone + "'");
-    assertWarnings(
-        WarningCode.VIEW_MIDNIGHT_BUCKETS,
-        Collections.nCopies(warned, "'{}_v'").toArray(String[]::new));
+  void aBucketThatMayBeginAtAClockChangeIsRejected(String bucket, String zone, int rejected) {
+    Runnable create =
+        () -> createView("_v", "", "", bucket + " ALIGN TO CALENDAR TIME ZONE '" + zone + "'");
+    if (rejected > 0) {
+      assertEquals(ErrorCode.VIEW_LEFT_STALE, assertThrows(SfException.class, create::run).code());
+      keys = "allow=VIEW_LEFT_STALE;";
+    }
+    create.run();
+    assertEquals(1L, sumOf("_v"));
   }
 
   @Test
@@ -307,8 +310,7 @@ class VisibilityTest extends WithTestServer {
     run("REFRESH MATERIALIZED VIEW {}_v STATS");
     assertEquals(List.of(), warnings);
     sql("ALTER MATERIALIZED VIEW {}_v SUSPEND WAL");
-    for (String statement :
-        List.of("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL", "{}_v", "UPDATE {} SET v = 2")) {
+    for (String statement : List.of("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL", "{}_v")) {
       run(statement);
       assertWarnings(WarningCode.WAL_SUSPENDED, "'{}_v' is suspended");
     }
@@ -336,6 +338,7 @@ class VisibilityTest extends WithTestServer {
   void aViewWhoseTypesHaveChangedIsNotEmptiedByTheAdvice(String type) {
     createView("_v", "", "", "1h");
     assertEquals(1L, sumOf("_v"));
+    keys = "allow=VIEW_LEFT_STALE;";
     run("ALTER TABLE {} ALTER COLUMN v TYPE " + type);
     assertTrue(warnings.get(0).message().contains("for its LONG column 'v'"), warnings::toString);
     pasteAdvice();
@@ -348,59 +351,28 @@ class VisibilityTest extends WithTestServer {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "'2026-01-11'|1h|101",
         "'2026-01-11'|1M|101",
         "'2026-01-12'|1h|11",
         "'2026-01-10', '2026-01-11', '2026-01-12'|1h|"
       })
-  void aValidChainThatKeepsRemovedRowsIsNamedAndRepaired(String days, String bucket, Long sum) {
+  void aChainThatStaysValidLosesTheRemovedRows(String days, String bucket, Long sum) {
     sql("INSERT INTO {} VALUES ('2026-01-11', 10), ('2026-01-12', 100)");
     createView("_v", "", "", bucket);
     createView("_w", "", "_v", "1y");
     assertEquals(111L, sumOf("_w"));
-    gateway.rewrite = this::skipTime;
     run("ALTER TABLE {} FORCE DROP PARTITION LIST " + days);
-    gateway.rewrite = body -> body;
-    List<Warning> given = List.copyOf(warnings);
-    assertWarnings(WarningCode.VIEW_INVALID, "'{}_v' stays valid", "'{}_w' stays valid");
-    warnings.addAll(given);
-    pasteAdvice();
     assertEquals(Arrays.asList(sum, sum), Arrays.asList(sumOf("_v"), sumOf("_w")));
-    String copy = given.get(0).message().split("run: CREATE TABLE ")[1].split(" ")[0];
-    assertEquals(List.of(List.of(111L)), run("SELECT sum(v) FROM " + copy));
+    assertEquals(List.of(), warnings);
   }
 
-  /** The first is retention, the view omits the rows of the second, and the third has none. */
-  @ParameterizedTest
-  @ValueSource(strings = {"2026-01-10", "2026-01-12", "2026-01-14"})
-  void aDropThatLeavesAViewAsIntendedGetsNoWarningOfIt(String day) {
-    sql("INSERT INTO {} VALUES ('2026-01-11', 1), ('2026-01-12', 0), ('2026-01-13', 1)");
-    createView("_v", "", " WHERE v > 0", "1h");
-    assertEquals(3L, sumOf("_v"));
-    gateway.rewrite = this::skipTime;
-    run("ALTER TABLE {} FORCE DROP PARTITION LIST '" + day + "'");
-    assertFalse(Warnings.codes(warnings).contains(WarningCode.VIEW_INVALID), warnings::toString);
-  }
-
-  /** As QuestDB 10.4 allows, the view has its columns in another order than its query. */
-  @ParameterizedTest
-  @CsvSource({"v, 1", "other, 0"})
-  void aValidViewThatKeepsAnOldTypeIsNamed(String column, int warned) {
-    sql("ALTER TABLE {} ADD COLUMN other INT");
+  @Test
+  void aViewThatStaysValidOutlivesTheOldestPartitions() {
+    sql("INSERT INTO {} VALUES ('2026-01-11', 10)");
     createView("_v", "", "", "1h");
-    assertEquals(1L, sumOf("_v"));
+    assertEquals(11L, sumOf("_v"));
     gateway.rewrite = this::skipTime;
-    gateway.restate =
-        query ->
-            query
-                .replace("view_status = 'invalid'", "false")
-                .replace("refresh_base_table_txn", "base_table_txn applied")
-                .replace(
-                    "SELECT * FROM \"" + table + "_v", "SELECT v, 1 n, ts FROM \"" + table + "_v");
-    run("ALTER TABLE {} ALTER COLUMN " + column + " TYPE DOUBLE");
-    assertWarnings(
-        WarningCode.VIEW_INVALID,
-        Collections.nCopies(warned, "DOUBLE for its LONG column 'v'").toArray(String[]::new));
+    run("ALTER TABLE {} FORCE DROP PARTITION LIST '2026-01-10'");
+    assertEquals(List.of(11L, List.of()), List.of(sumOf("_v"), warnings));
   }
 
   /** QuestDB Enterprise omits the tables for which a user has no grant. */
@@ -441,11 +413,15 @@ class VisibilityTest extends WithTestServer {
 
   @Test
   void theViewsOfATableAreAdvisedOneTtl() {
-    run("ALTER TABLE {} SET TTL 2 DAYS");
     createView("_y", "", "", "1y");
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    server.awaitApplied(table);
+    for (String base : List.of("", "WITH BASE {}")) {
+      SfException error = assertThrows(SfException.class, () -> createView("_m", base, "", "1M"));
+      assertTrue(error.detail().endsWith("SET TTL 732 DAYS"), error::detail);
+    }
+    keys = "allow=VIEW_HISTORY_LOST;";
     createView("_m", "", "", "1M");
-    Warnings.assertAny(warnings, WarningCode.VIEW_TTL_TOO_SHORT, ShortTtl.SAFE_TTL);
-    assertWarnings(WarningCode.VIEW_TTL_TOO_SHORT, "SET TTL 732 DAYS", "SET TTL 732 DAYS");
   }
 
   @Test
@@ -476,7 +452,9 @@ class VisibilityTest extends WithTestServer {
     run("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL");
     assertEquals(1L, sumOf("_w"));
     warnings.clear();
-    run("TRUNCATE TABLE {}");
+    sql("INSERT INTO {} VALUES ('2026-01-11', 0)");
+    keys = "allow=VIEW_LEFT_STALE;";
+    run("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
     String copy = warnings.get(1).message().split("run: CREATE TABLE ")[1].split(" ")[0];
     assertEquals(WarningCode.VIEW_INVALID, warnings.get(0).code(), warnings::toString);
     sql("INSERT INTO {} VALUES ('2026-01-11', 5)");
@@ -503,20 +481,22 @@ class VisibilityTest extends WithTestServer {
     "1M, 3 DAYS, 63 DAYS",
     "1M, 30 DAYS, 90 DAYS",
     "1y, 365 DAYS, 1095 DAYS",
-    "7d, 48 HOURS, 14 DAYS",
+    "7d, 48h, 336 HOURS",
     "1M, 1 MONTH,",
     "1M, 31 DAYS,",
     "1d, 24 HOURS,"
   })
-  void aTtlThatIsShorterThanABucketIsNamedOnce(String bucket, String ttl, String advised) {
+  void aTtlThatIsShorterThanABucketIsRejected(String bucket, String ttl, String advised) {
     createView("_v", "", "", bucket);
-    run("ALTER TABLE {} SET TTL " + ttl);
-    run("INSERT INTO {} VALUES ('2026-01-10', 1)");
+    String statement = "ALTER TABLE {} SET TTL " + ttl;
     if (advised != null) {
-      String advice = warnings.get(0).message().split("run: ")[1];
-      assertWarnings(WarningCode.VIEW_TTL_TOO_SHORT, "SET TTL " + advised);
-      run(advice);
+      SfException error = assertThrows(SfException.class, () -> run(statement));
+      assertEquals(ErrorCode.VIEW_HISTORY_LOST, error.code());
+      assertTrue(error.detail().endsWith("SET TTL " + advised), error::detail);
+      run(error.detail().split("run: ")[1]);
+      keys = "allow=VIEW_HISTORY_LOST;";
     }
+    run(statement);
     assertEquals(List.of(), warnings);
   }
 }

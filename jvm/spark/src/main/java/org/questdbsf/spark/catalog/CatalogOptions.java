@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.questdbsf.config.Addresses;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
@@ -25,6 +26,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.spark.report.ReadWarning;
+import org.questdbsf.statement.ViewGuard;
 import org.questdbsf.views.ViewStops;
 
 /**
@@ -149,27 +151,26 @@ public final class CatalogOptions {
 
   /** Names the materialized views that a change of these tables has stopped. */
   public void warnOfStoppedViews(String... tables) {
-    checkViews(stops -> stops.afterChange(List.of(tables), /* waits= */ true));
-  }
-
-  /** Also names the views that keep the old type of one of the table's columns. */
-  void warnOfViewsAfterTypeChange(String table) {
-    checkViews(stops -> stops.afterTypeChange(List.of(table), /* waits= */ true));
-  }
-
-  private void checkViews(Consumer<ViewStops> check) {
-    ReadOptions options = ofAnyRead();
-    ReadTable.serversOf(options.connection())
-        .tables()
+    server()
         .run(
             (sql, host) -> {
-              check.accept(
-                  new ViewStops(
-                      sql.with(Retry.NEVER),
-                      host,
-                      ReadWarning.ofStatement(options.ignoredWarnings())));
+              new ViewStops(sql.with(Retry.NEVER), host, statementWarnings())
+                  .afterChange(List.of(tables), /* waits= */ true);
               return null;
             });
+  }
+
+  /**
+   * Rejects a statement in QuestDB's SQL that a view cannot follow.
+   *
+   * @return what refreshes the views once it has run
+   */
+  public Runnable guardViews(String statement) {
+    return ViewGuard.check(statement, server(), config().allowed(), statementWarnings());
+  }
+
+  private Consumer<Warning> statementWarnings() {
+    return ReadWarning.ofStatement(ofAnyRead().ignoredWarnings());
   }
 
   ConnectSettings connection() {

@@ -370,28 +370,24 @@ public final class CatalogTable
 
   @Override
   public void deleteWhere(Predicate[] conditions) {
-    delete(conditions, true);
+    delete(conditions);
   }
 
-  /** Whoever empties a table means to empty its views. */
   @Override
   public boolean truncateTable() {
-    delete(new Predicate[0], false);
+    delete(new Predicate[0]);
     if (inPipeline != null) {
       inPipeline.emptied();
     }
     return true;
   }
 
-  private void delete(Predicate[] conditions, boolean savesHistory) {
+  private void delete(Predicate[] conditions) {
     SinkException.raised(
         () -> {
-          boolean saves =
-              savesHistory
-                  && options.forWrite(table.name(), Map.of(), false).on(SfOption.SAVE_VIEW_HISTORY);
           Replaced rows = where(conditions);
           try {
-            Replacement.delete(options, table, rows, saves);
+            Replacement.delete(options, table, rows);
           } catch (RuntimeException e) { // some rows may be gone, and Spark refreshes nothing
             StagedRun.afterCommit(() -> cached.refresh(session, table.name(), /* except= */ null));
             throw e;

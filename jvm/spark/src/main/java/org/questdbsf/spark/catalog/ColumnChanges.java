@@ -105,24 +105,26 @@ public final class ColumnChanges {
     changes.stream()
         .filter(TableChange.ColumnChange.class::isInstance)
         .forEach(change -> changing.add(Names.fold(name((TableChange.ColumnChange) change))));
-    boolean mayStopViews = false;
-    boolean changesType = false;
+    List<Step> steps = changes.stream().map(this::step).filter(Objects::nonNull).toList();
+    String alter = "ALTER TABLE " + identifier(table.name()) + " ";
+    Map<String, Runnable> refreshes = new HashMap<>();
+    for (Step step : steps) {
+      if (step.clause() != null && !step.clause().startsWith("ADD ")) {
+        refreshes.put(step.clause(), catalog.guardViews(alter + step.clause()));
+      }
+    }
+    Runnable refreshViews = () -> {}; // one refresh serves all steps
     try {
-      for (Step step : changes.stream().map(this::step).filter(Objects::nonNull).toList()) {
+      for (Step step : steps) {
         if (step.clause() != null) {
-          server.execute("ALTER TABLE " + identifier(table.name()) + " " + step.clause());
-          mayStopViews |= !step.clause().startsWith("ADD ");
-          changesType |= step.clause().startsWith("ALTER COLUMN ");
+          server.execute(alter + step.clause());
+          refreshViews = refreshes.getOrDefault(step.clause(), refreshViews);
           server.awaitApplied(table.name());
         }
         step.afterwards().run();
       }
     } finally {
-      if (changesType) {
-        catalog.warnOfViewsAfterTypeChange(table.name());
-      } else if (mayStopViews) {
-        catalog.warnOfStoppedViews(table.name());
-      }
+      refreshViews.run();
     }
   }
 

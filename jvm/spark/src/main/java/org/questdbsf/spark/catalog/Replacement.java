@@ -18,6 +18,7 @@ import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.ui.QuestDbTab;
 import org.questdbsf.staged.StagedWrite;
@@ -94,15 +95,14 @@ final class Replacement {
   /** Checks that a statement with these options may remove rows. */
   private static StagedWrite removing(
       CatalogOptions catalog, TableDescription table, Map<String, String> given, Replaced rows) {
-    OptionRules.checkOverwrite(
-        Insertion.byDefault(
-            catalog.forWrite(table.name(), given, false), SfOption.ALLOW_TRUNCATE, "on"));
-    return new StagedWrite(catalog.connection(), table.name(), rows, catalog.patienceMillis(given));
+    SfOptions options = catalog.forWrite(table.name(), given, false);
+    OptionRules.checkOverwrite(Insertion.byDefault(options, SfOption.ALLOW_TRUNCATE, "on"));
+    return new StagedWrite(catalog.connection(), table.name(), rows, catalog.patienceMillis(given))
+        .allowingForViews(options.allowed());
   }
 
   /** Runs a DELETE; see {@code PreparedWrite.delete}. */
-  static void delete(
-      CatalogOptions catalog, TableDescription table, Replaced rows, boolean savesHistory) {
+  static void delete(CatalogOptions catalog, TableDescription table, Replaced rows) {
     String id = newId();
     IgnoredWarnings ignored = catalog.ignoredWarnings(Map.of());
     StagedWrite write = warning(removing(catalog, table, Map.of(), rows), id, ignored);
@@ -119,7 +119,7 @@ final class Replacement {
         table.name(),
         () -> {
           try (var scope = ignored.open()) {
-            StagedRun.delete(shownRegistry().stagedRuns(), write, savesHistory, report);
+            StagedRun.delete(shownRegistry().stagedRuns(), write, report);
           } catch (StagedFailure e) {
             report.accept(e);
             throw e;
@@ -143,6 +143,7 @@ final class Replacement {
     StagedWrite write =
         new StagedWrite(
             catalog.connection(), table, new Replaced.None(), catalog.patienceMillis(Map.of()));
+    write.allowingForViews(catalog.forWrite(table, Map.of(), false).allowed());
     return StagedRun.prepare(
         shownRegistry().stagedRuns(),
         warning(write, newId(), catalog.ignoredWarnings(Map.of())),

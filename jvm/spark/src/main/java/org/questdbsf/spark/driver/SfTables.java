@@ -4,7 +4,6 @@ import java.util.Map;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
-import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.command.TablePreparation;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.statement.ViewSetup;
@@ -22,8 +21,8 @@ public final class SfTables {
 
   /**
    * Waits for the server, creates the table as the write would, adds its new columns, and creates
-   * the missing views. It writes no rows, and is idempotent, also when two jobs start together. If
-   * an existing view has another query, it warns and leaves the view unchanged.
+   * the missing views. It writes no rows, and is idempotent, also when two jobs start together. It
+   * fails if an existing view has another query, or if a TTL is shorter than a view's buckets.
    *
    * <p>It waits as long as the write would, which {@code reconnect_max_duration_millis} sets.
    *

@@ -98,6 +98,8 @@ public interface SinkException extends SparkThrowable {
           UPDATES_OUT_OF_ORDER,
           ROW_ID_NONDETERMINISTIC,
           CHECKPOINT_COPIED,
+          VIEW_HISTORY_LOST,
+          VIEW_LEFT_STALE,
           COLUMNS_OMITTED,
           AMBIGUOUS_LOCAL_TIME,
           ROWS_MERGED,

@@ -203,9 +203,7 @@ public final class WriteRun {
       return;
     }
     TargetWatch tables = targetWatch();
-    // Rows that wait out an outage in a slot may be overtaken by the base of any view.
-    boolean areLate = options().commitOn().onDisk() && ask(DriverState::isReconnecting);
-    tables.tookRows(timesOfBatch, settings.plan().designated() != null && !areLate);
+    tables.tookRows(timesOfBatch);
     tables.wrote(
         settings.config().connectSettings(),
         options().text(SfOption.TABLE).map(Set::of).orElse(timesOfBatch.keySet()),
@@ -224,10 +222,9 @@ public final class WriteRun {
   /** Records the times of the rows that a staged write has stored. */
   public void copiedFromStaging(TimeSpan times) {
     if (!replacesRows) {
-      boolean hasTimes = settings.plan().designated() != null;
       options()
           .text(SfOption.TABLE)
-          .ifPresent(table -> targetWatch().tookRows(Map.of(Names.fold(table), times), hasTimes));
+          .ifPresent(table -> targetWatch().tookRows(Map.of(Names.fold(table), times)));
     }
   }
 

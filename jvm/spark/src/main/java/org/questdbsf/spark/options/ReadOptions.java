@@ -12,7 +12,6 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
 import org.questdbsf.error.Escaping;
-import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.IgnoredWarnings;
 
 /**
@@ -118,6 +117,10 @@ public final class ReadOptions {
   public static SenderConfig connectionOf(SfOptions options) {
     Map<ConnectKey, Setting> keys = options.connectKeys();
     keys.keySet().retainAll(CONNECTION);
+    options
+        .text(SfOption.ALLOW) // for statements
+        .ifPresent(
+            text -> keys.put(ConnectKey.ALLOW, new Setting(text, options.list(SfOption.ALLOW))));
     return SenderConfig.ofParsed(keys, ConfigPreset.ENGINE);
   }
 

@@ -225,12 +225,6 @@ public enum SfOption {
       Where.BATCH,
       "Allow overwrites and deletes to remove rows from the table. Old rows are removed only"
           + " after the server has applied all new rows. In the catalog, the default is on."),
-  SAVE_VIEW_HISTORY(
-      bool(),
-      "on",
-      Where.BATCH,
-      "Before a DELETE without a lower time bound, copy the rows that each materialized view will"
-          + " lose to a separate table. Set this option on the catalog."),
   PARTITION_OVERWRITE_MODE(
       oneOf("static", "dynamic"),
       null,

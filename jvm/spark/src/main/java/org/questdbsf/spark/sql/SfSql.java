@@ -6,7 +6,6 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
-import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.runtime.EngineContext;
@@ -31,7 +30,7 @@ public final class SfSql {
   /**
    * Runs one statement now, and never sends it twice. If it changes a WAL table, this waits until
    * the table shows the change. It first waits for the tables and materialized views that it reads,
-   * unless {@code wait_for_wal} is off. A warning names each view that it stops or leaves wrong.
+   * unless {@code wait_for_wal} is off. It refreshes the views afterwards, or is rejected first.
    *
    * @param options those of a read or a write. Without an address, the settings of the session's
    *     QuestDB catalog or {@code QDB_CLIENT_CONF} apply

@@ -95,7 +95,7 @@ final class WriteStaging {
             rows,
             settings.config().reconnectMaxDurationMillis());
     write.warnThrough(warnings);
-    return write;
+    return write.allowingForViews(settings.options().allowed());
   }
 
   /** After the checks: the schema with {@code sf_row_id} if rows without an id get one, or null. */

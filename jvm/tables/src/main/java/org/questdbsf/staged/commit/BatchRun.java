@@ -110,7 +110,7 @@ record BatchRun(CommitContext context, LockedTimes locked, TimeRanges changed, L
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e); // the cleanup drops the claim
     }
-    context.refreshViews(views, /* removedRows= */ true);
+    context.refreshViews(views);
     return outcome;
   }
 }

@@ -84,11 +84,8 @@ public record CommitContext(
   }
 
   /** Lets the views follow a change. Never throws. */
-  void refreshViews(List<String> rebuildable, boolean removedRows) {
+  void refreshViews(List<String> rebuildable) {
     steps.accept("refreshing views");
     views.refreshAfterChange(rebuildable);
-    if (removedRows) {
-      views.warnOfLiveViews();
-    }
   }
 }

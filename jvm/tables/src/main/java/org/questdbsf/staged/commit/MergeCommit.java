@@ -9,6 +9,7 @@ import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.refresh.BaseChange;
 import org.questdbsf.staged.request.MergeReads;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.RowMerge;
@@ -63,6 +64,7 @@ public final class MergeCommit {
     context.otherWrites().requireNoGapIn(times, /* whole= */ TimeRanges.none());
     staging.checks(rows).requireWithinTtl(/* replaced= */ TimeRanges.none());
     staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
+    context.views().check(BaseChange.ofUpsert(times));
 
     context.steps().accept("comparing the new rows with the table");
     LogWindow window = new LogWindow(db, table, reads.atStart());

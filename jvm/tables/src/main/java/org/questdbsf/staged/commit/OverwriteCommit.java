@@ -15,6 +15,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
+import org.questdbsf.staged.refresh.BaseChange;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.DynamicMode;
 import org.questdbsf.staged.request.KeptDays;
@@ -181,7 +182,10 @@ final class OverwriteCommit {
     context.steps().accept("swapping the tables");
     List<String> lostWithOldTable = aim == Plan.Aim.REDEFINE ? target.lostOnSwap() : List.of();
     TableDescription newTable = staging.finish(rows);
-    List<String> rebuildable = views.findRebuildable(claim.change(), TimeRanges.all());
+    List<String> rebuildable =
+        views.check(
+            BaseChange.of(claim.change(), RowSet.of(TimeRanges.all()))
+                .redefining(StagingSql.statement("SELECT * FROM %s", newTable.name())));
     // The claim is the lock's record. If this write dies, the next write finds the views there.
     context.lock().saveClaim(claim.withViewsToRebuild(rebuildable));
     context.heartbeat().stop();
@@ -190,7 +194,7 @@ final class OverwriteCommit {
             .commit(
                 staging,
                 newTable,
-                () -> context.refreshViews(rebuildable, /* removedRows= */ false));
+                () -> context.refreshViews(rebuildable));
     if (!outcome.hasFailed() && !lostWithOldTable.isEmpty()) {
       context
           .notes()

@@ -12,6 +12,7 @@ import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.Outcome.Staged;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.refresh.BaseChange;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.TargetTable;
@@ -73,30 +74,25 @@ final class PartitionRewrite {
     TimeRanges filled = filledPartitions();
     List<TimeRanges> windows = windows(filled);
     List<TimeRanges> batches = copyWhileWatching(windows, filled);
+    String staged = locked.claim().rows().stagingFromClause(target.table(), staging.span());
     List<String> views =
-        context.views().findRebuildable(Views.Change.REPLACES, changed, removed.times());
+        context.views().check(asChange(Views.Change.REPLACES).adding(staging.span(), staged));
     return run(staging.addMissingColumnsToTarget(), windows, batches, views, removed);
   }
 
-  /**
-   * Removes the locked rows.
-   *
-   * @param savesHistory whether to copy the rows that materialized views lose to a table first
-   */
-  Outcome delete(boolean savesHistory) throws SqlFailure, InterruptedException {
+  /** Removes the locked rows. */
+  Outcome delete() throws SqlFailure, InterruptedException {
     Map<TimeRanges, Long> sizes = target.partitions().rowCounts();
     TimeRanges filled = filledPartitions();
     List<TimeRanges> windows =
         rewrite.split(windows(filled), partition -> sizes.getOrDefault(partition, 0L));
     List<TimeRanges> batches = copyWhileWatching(windows, filled);
-    List<String> views =
-        removed.isFiltered()
-            ? context.views().findRebuildable(Views.Change.REPLACES, changed, removed.times())
-            : context.views().findRebuildable(Views.Change.DELETES, removed.times());
-    if (savesHistory) {
-      views = context.views().saveDeletedRows(views);
-    }
+    List<String> views = context.views().check(asChange(Views.Change.DELETES));
     return run(target.table(), windows, batches, views, RowSet.of(TimeRanges.none()));
+  }
+
+  private BaseChange asChange(Views.Change how) {
+    return BaseChange.of(how, removed).rewriting(TimeRanges.union(rewrite.partitions()));
   }
 
   private List<TimeRanges> windows(TimeRanges filled) {

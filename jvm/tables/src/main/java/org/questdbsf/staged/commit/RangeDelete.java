@@ -1,6 +1,5 @@
 package org.questdbsf.staged.commit;
 
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.questdbsf.error.EscapingLogger;
@@ -42,13 +41,9 @@ public final class RangeDelete {
     return mayHaveTables;
   }
 
-  /**
-   * Removes the rows.
-   *
-   * @param savesHistory whether to save the rows that materialized views will lose; applies only if
-   *     the condition is on times alone, and has no lower bound
-   */
-  public Outcome run(RowSet rows, boolean savesHistory) throws SqlFailure, InterruptedException {
+  /** Removes the rows. */
+  public Outcome run(RowSet rows) throws SqlFailure, InterruptedException {
+    context.views().requireNoOldCopy();
     if (rows.times().isEmpty() || hasNothingToDelete(rows)) {
       return Outcome.NOTHING;
     }
@@ -62,13 +57,11 @@ public final class RangeDelete {
     if (locked.oldRowCount() == 0) {
       return Outcome.NOTHING;
     }
-    // QuestDB has no designated timestamp before 1970.
-    boolean saves = savesHistory && rows.wholeTimes().contains(Instant.EPOCH);
     Optional<Rewrite> rewrite = staging == null ? Optional.empty() : Rewrite.ifNeeded(target, rows);
     if (rewrite.isPresent()) {
-      return new PartitionRewrite(context, locked, rewrite.get(), staging).delete(saves);
+      return new PartitionRewrite(context, locked, rewrite.get(), staging).delete();
     }
-    return new RangeReplacement(context, locked).delete(saves);
+    return new RangeReplacement(context, locked).delete();
   }
 
   /** Whether no row matches, and no live write may be about to add one. */

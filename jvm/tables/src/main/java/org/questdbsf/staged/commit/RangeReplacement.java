@@ -8,6 +8,7 @@ import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.Outcome.Staged;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.refresh.BaseChange;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowChecks;
@@ -32,25 +33,17 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
     checks.requireWithinTtl(locked.rows().wholeTimes());
     checks.requireNoReadOnlyPartition(partitions);
     context.target().requireNotSuspended();
-    List<String> rebuildable =
-        hasOldRows()
-            ? findRebuildable()
-            : context.views().findRebuildable(Views.Change.ADDS, staging.span());
+    String staged =
+        locked.claim().rows().stagingFromClause(context.target().table(), staging.span());
+    List<String> rebuildable = context.views().check(asChange().adding(staging.span(), staged));
     return change(staging.addMissingColumnsToTarget(), partitions, rebuildable, hasBackup);
   }
 
-  /**
-   * Removes the locked rows.
-   *
-   * @param savesHistory whether to copy the rows that materialized views lose to a table first
-   */
-  Outcome delete(boolean savesHistory) throws SqlFailure, InterruptedException {
+  /** Removes the locked rows. */
+  Outcome delete() throws SqlFailure, InterruptedException {
     TimeRanges partitions = partitionsToDrop();
     context.target().requireNotSuspended();
-    List<String> rebuildable = findRebuildable();
-    if (savesHistory) {
-      rebuildable = context.views().saveDeletedRows(rebuildable);
-    }
+    List<String> rebuildable = context.views().check(asChange());
     return change(context.target().table(), partitions, rebuildable, /* hasBackup= */ false);
   }
 
@@ -64,8 +57,8 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
         : TimeRanges.none();
   }
 
-  private List<String> findRebuildable() throws SqlFailure, InterruptedException {
-    return context.views().findRebuildable(locked.claim().change(), locked.rows().times());
+  private BaseChange asChange() {
+    return BaseChange.of(hasOldRows() ? locked.claim().change() : Views.Change.ADDS, locked.rows());
   }
 
   private Outcome change(
@@ -87,7 +80,7 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
         dropAndInsert(
             table, new LockedTimes(claim, rows, locked.oldRowCount()), partitions, hasBackup);
     if (outcome.state() == TargetState.REPLACED) {
-      context.refreshViews(rebuildable, /* removedRows= */ hasOldRows());
+      context.refreshViews(rebuildable);
     }
     return outcome;
   }

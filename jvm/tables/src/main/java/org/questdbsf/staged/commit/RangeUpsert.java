@@ -10,6 +10,7 @@ import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.TargetState;
+import org.questdbsf.staged.refresh.BaseChange;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.FreshIds;
@@ -115,8 +116,9 @@ final class RangeUpsert {
     staging.checks(claim.rows()).requireWithinTtl(replaced.wholeTimes());
     context.target().requireNotSuspended();
     // To a view, an upsert is an insert: no partition is dropped.
+    BaseChange change = BaseChange.of(Views.Change.ADDS, replaced);
     List<String> rebuildable =
-        context.views().findRebuildable(Views.Change.ADDS, times.and(staging.span()));
+        context.views().check(change.adding(times.and(staging.span()), /* rows= */ null));
     TimeRanges watched = context.lostUpdateCheck().within(times);
     watch.start(watched);
     long rowsInTimes =
@@ -131,7 +133,7 @@ final class RangeUpsert {
             rowsInTimes,
             watched);
     if (outcome.state() == TargetState.REPLACED) {
-      context.refreshViews(rebuildable, /* removedRows= */ false);
+      context.refreshViews(rebuildable);
     }
     return outcome;
   }

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
@@ -49,11 +50,12 @@ record KeptRows(StagingSql db, MaterializedView view) {
         changed.minus(reached).ranges().stream().filter(kept::overlaps).toList());
   }
 
-  /** These times, extended to whole buckets; none if the view has no rows for them. */
-  TimeRanges overlapping(TimeRanges times) throws SqlFailure, InterruptedException {
-    TableDescription table = db.require(view.name());
-    TimeRanges buckets = new ViewBuckets(db, table, view.sql()).toWholeBuckets(times);
-    return db.newest(table, buckets).isPresent() ? buckets : TimeRanges.none();
+  /** Whether the view has a bucket in the changed times that lies beyond the reached ones. */
+  boolean anyWithin(TimeRanges changed, TimeRanges reached)
+      throws SqlFailure, InterruptedException {
+    PartitionUnit grain = new Partitions(db, db.require(view.base())).grain();
+    ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
+    return !buckets.outermost(changed, grain).stream().allMatch(reached::overlaps);
   }
 
   /** Sentences that end with the statements that remove a valid view's rows of these times. */

@@ -2,7 +2,6 @@ package org.questdbsf.staged.refresh;
 
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +36,7 @@ import org.slf4j.Logger;
  *       partitions are then dropped from the view.
  * </ol>
  *
- * <p>A view with history gets a warning instead of a full refresh.
+ * <p>A view that the {@link RefreshRules} have left to the user gets a warning instead.
  *
  * <p>{@link TimeRanges} is a set of times, with {@code and} for the intersection, {@code or} for
  * the union and {@code not} for the complement.
@@ -76,8 +75,8 @@ final class RefreshPass {
     this.db = db;
     this.table = table;
     this.rules = rules;
-    this.changeKind = rules.change();
-    this.writtenTimes = rules.replaced();
+    this.changeKind = rules.change().how();
+    this.writtenTimes = rules.change().times();
     this.warnings = warnings;
   }
 
@@ -114,7 +113,9 @@ final class RefreshPass {
     }
     // A crashed write may have dropped partitions of the view, and not have computed them again.
     boolean mayLackRows = rules.followsCrash() && mayRefreshInFull && hasLimit(view);
-    if (refreshInPlace(view, refresh) == Outcome.MATCHES_BASE && !mayLackRows) {
+    if (rules.isGivenUp(view)) {
+      isValidAfterWait(Names.fold(view.base()), refresh); // or it would stop after its refresh
+    } else if (refreshInPlace(view, refresh) == Outcome.MATCHES_BASE && !mayLackRows) {
       return;
     }
     Optional<String> whyNotInFull = rules.objectionToFullRefresh(view, mayRefreshInFull);
@@ -180,7 +181,6 @@ final class RefreshPass {
       refresh.incremental();
     }
     refreshedTimesByView.put(Names.fold(view.name()), added);
-    warnIfFrozen(view, added.and(baseSpan));
   }
 
   /**
@@ -206,12 +206,10 @@ final class RefreshPass {
     refresh.incremental();
     refreshedTimesByView.put(Names.fold(view.name()), changedBuckets);
     if (!new KeptRows(db, view).within(changedBuckets).isEmpty()) {
-      rules.noteKeptRows(view); // for the warning, if no full refresh is allowed
       return Outcome.NEEDS_FULL_REFRESH;
     }
     // After a failed range, a full refresh would probably fail too, and leave the view empty.
     failed.ifPresent(ranges -> warnOfFailedRanges(view, refresh, ranges));
-    warnIfFrozen(view, changedBuckets.and(baseSpan));
     return Outcome.MATCHES_BASE;
   }
 
@@ -245,20 +243,16 @@ final class RefreshPass {
       refresh.full();
     }
     noteLostRows(view.name());
-    warnOfStoppedLiveViews(view);
   }
 
   private void refreshLimitedInFull(MaterializedView view, ViewRefresh refresh)
       throws SqlFailure, InterruptedException {
     TimeRanges baseSpan = KeptRows.firstToLastRow(db, db.require(view.base()));
-    TimeRanges changedBuckets = changedBuckets(view, baseSpan);
+    TimeRanges changedBuckets =
+        rules.isGivenUp(view) ? TimeRanges.all() : changedBuckets(view, baseSpan);
     refresh.full();
     refreshedTimesByView.put(Names.fold(view.name()), changedBuckets);
     removeKeptRows(view, refresh, changedBuckets);
-    // A DELETE adds no rows that the REFRESH LIMIT could keep out of the view.
-    if (changeKind != Change.DELETES) {
-      warnIfFrozen(view, writtenTimes.and(baseSpan));
-    }
   }
 
   /**
@@ -284,7 +278,6 @@ final class RefreshPass {
       why = "removing them failed (%s)".formatted(e.describe());
     }
     warnOfStale(
-        WarningCode.VIEW_INVALID,
         view,
         ("may be invalid, and show removed rows %s. A full refresh keeps them because of the view's"
                 + " REFRESH LIMIT, and %s. To remove them, run: %s; %s")
@@ -294,33 +287,10 @@ final class RefreshPass {
   private void warnOfFailedRanges(
       MaterializedView view, ViewRefresh refresh, ViewRefresh.FailedRanges failed) {
     warnOfStale(
-        WarningCode.VIEW_INVALID,
         view,
         "may be invalid, and show old rows %s, because their refresh failed (%s). Fix the cause, and run: %s"
             .formatted(
                 failed.times(), failed.error(), refresh.sql(ViewRefresh.clause(failed.times()))));
-  }
-
-  private void warnOfStoppedLiveViews(MaterializedView view)
-      throws SqlFailure, InterruptedException {
-    for (Object live : Views.live(db, view.name()).orElse(List.of())) {
-      warnings.accept(
-          new Warning(
-              WarningCode.LIVE_VIEW_STALE,
-              "Live view '%s' has stopped, because its base '%s' was refreshed in full. Create it again."
-                  .formatted(live, view.name())));
-    }
-  }
-
-  private void warnIfFrozen(MaterializedView view, TimeRanges times) {
-    TimeRanges frozen = times.and(ViewBuckets.frozen(view));
-    if (!frozen.isEmpty()) {
-      warnOfStale(
-          WarningCode.VIEW_REFRESH_LIMIT,
-          view,
-          "does not follow the change of the rows %s, because they are before its REFRESH LIMIT. To refresh these times, run: %s"
-              .formatted(frozen, new ViewRefresh(db, view).sql(ViewRefresh.clause(frozen))));
-    }
   }
 
   /** Says whether the view has stopped, as far as the server still tells. */
@@ -347,7 +317,6 @@ final class RefreshPass {
       LOG.debug("The state of view '{}' is unknown.", view.name(), e);
     }
     warnOfStale(
-        WarningCode.VIEW_INVALID,
         view,
         "%s: %s. %s"
             .formatted(
@@ -358,8 +327,9 @@ final class RefreshPass {
                     : ViewRestart.advice(db.withoutRetries().sql(), db.host(), now)));
   }
 
-  private void warnOfStale(WarningCode code, MaterializedView view, String what) {
+  private void warnOfStale(MaterializedView view, String what) {
     staleViews.add(Names.fold(view.name()));
-    warnings.accept(new Warning(code, "Materialized view '%s' %s".formatted(view.name(), what)));
+    String message = "Materialized view '%s' %s".formatted(view.name(), what);
+    warnings.accept(new Warning(WarningCode.VIEW_INVALID, message));
   }
 }

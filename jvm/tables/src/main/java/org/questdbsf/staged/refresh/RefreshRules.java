@@ -1,15 +1,18 @@
 package org.questdbsf.staged.refresh;
 
-import java.time.Instant;
+import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
+import static org.questdbsf.error.ErrorCode.VIEW_LEFT_STALE;
+import static org.questdbsf.staged.server.StagingSql.statement;
+
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.Set;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.refresh.Views.Change;
@@ -17,78 +20,53 @@ import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
-import org.questdbsf.views.ShortTtl;
 import org.questdbsf.views.ViewRestart;
 
 /**
- * Decides which of a table's materialized views may be refreshed after one write, and keeps the
- * reason for each that may not. One thread at a time, in this order:
+ * The rule that a statement leaves each view right, or is rejected before it changes a row.
  *
- * <ol>
- *   <li>{@link #classify} allows each view any refresh, any but a full refresh, or none.
- *   <li>Before a DELETE, {@link #saveDeletedRows} may back up the rows that views will lose.
- *   <li>After the write, {@link #objectionToRefresh} and {@link #objectionToFullRefresh} give the
- *       decisions.
- * </ol>
- *
- * <p>{@link MaterializedView} defines the terms.
+ * <p>A view can follow in place, or by a full refresh if it has no history. Otherwise the user must
+ * choose: {@code VIEW_HISTORY_LOST} gives up the history, and {@code VIEW_LEFT_STALE} leaves the
+ * view as it is. An instance serves one statement, and keeps its decisions for the {@link
+ * RefreshPass}. {@link MaterializedView} defines the terms.
  */
 final class RefreshRules {
-  private static final String REASON_HAS_HISTORY =
-      "it has rows that its base can no longer produce";
-
-  private static final String REASON_NOT_SAVED =
-      "the rows that a refresh would erase could not be saved";
-
-  private static final String KEPT_ROWS_SUFFIX =
-      ", and keeps those of times that its base no longer has. From QuestDB 10.4 on, ALTER"
-          + " MATERIALIZED VIEW ... DROP PARTITION removes rows from a view";
+  private static final String HAS_HISTORY = "it has rows that its base can no longer produce";
 
   private final StagingSql db;
   private final String table;
-  private final Change change;
-  private final TimeRanges replaced; // the time ranges that the write changes
+  private final BaseChange change;
+  private final Allowed allowed;
 
-  /** Why a view gets no full refresh, by its name in lower case. */
+  // All keys are names in lower case.
   private final Map<String, String> whyNoFullRefresh = new HashMap<>();
-
-  /** Why a view gets no refresh at all, by its name in lower case. */
   private final Map<String, String> whyNoRefresh = new HashMap<>();
+  private final Set<String> givenUp = new HashSet<>();
 
-  /** The start of a view's partly expired bucket that the write touches, by the same name. */
-  private final Map<String, Instant> partlyExpired = new HashMap<>();
-
-  /** A view's joined table that has either changed or lost rows unnoticed, by the same name. */
-  private final Map<String, String> changedJoinedTables = new HashMap<>();
+  /** The times in which each view gets new rows, which its own views then read. */
+  private final Map<String, TimeRanges> insertedByView = new HashMap<>();
 
   /**
-   * The table's first partition, without the times that the write replaces; none if that part has
-   * no rows. If those rows are gone after the write, the partition has expired, and a full refresh
-   * would erase history.
+   * The rows of the table's first partition that stay. If they are gone after the write, another
+   * writer has made them expire, and a full refresh would erase history.
    */
   private TimeRanges watchedForExpiry = TimeRanges.none();
 
-  /** The times before the table's first partition, as it was before the write. */
   private TimeRanges beforeFirstPartition = TimeRanges.none();
-
-  /** Whether the write has crashed, and another one refreshes its views. */
   private boolean followsCrash;
 
-  RefreshRules(StagingSql db, String table, Change change, TimeRanges replaced) {
+  RefreshRules(StagingSql db, String table, BaseChange change, Allowed allowed) {
     this.db = db;
     this.table = table;
     this.change = change;
-    this.replaced = replaced;
+    this.allowed = allowed;
   }
 
-  Change change() {
+  BaseChange change() {
     return change;
   }
 
-  TimeRanges replaced() {
-    return replaced;
-  }
-
+  /** The times before the table's first partition, as it was before the write. */
   TimeRanges beforeFirstPartition() {
     return beforeFirstPartition;
   }
@@ -98,231 +76,244 @@ final class RefreshRules {
   }
 
   /**
-   * Records why views must not be refreshed, and returns the views that may get a full refresh.
-   * Runs either before a write changes the table, or after a write has crashed.
+   * Applies the rule before the change, and returns the views that may get a full refresh.
    *
-   * @param removedByCrashedWrite the times whose rows may be gone already; empty before a write
+   * @param views those over the table, each after its base
+   * @param joining those that read the table, but have another base
    */
-  List<String> classify(List<MaterializedView> views, TimeRanges removedByCrashedWrite)
+  List<String> check(List<MaterializedView> views, List<MaterializedView> joining)
       throws SqlFailure, InterruptedException {
-    followsCrash = !removedByCrashedWrite.isEmpty();
-    List<String> fullyRefreshable = new ArrayList<>();
-    for (MaterializedView view : views) {
-      try {
-        if (classifyView(view, removedByCrashedWrite)) {
-          fullyRefreshable.add(view.name());
-        }
-      } catch (SqlFailure | SfException e) {
-        String key = Names.fold(view.name());
-        whyNoRefresh.put(key, because("its rows could not be compared with its base", e));
+    boolean removesRows = change.how() != Change.ADDS && !change.removed().times().isEmpty();
+    if (removesRows && !change.isRetention()) {
+      requireNoLiveView(table);
+    }
+    for (MaterializedView view : joining) {
+      if (change.newColumns() != null) {
+        brokenQuery(view).ifPresent(why -> leave(view, why));
       }
     }
-    return fullyRefreshable;
+    List<String> rebuildable = new ArrayList<>();
+    if (!views.isEmpty()) {
+      TimeRanges filled = watchFirstPartition();
+      beforeFirstPartition = filled.isEmpty() ? TimeRanges.all() : TimeRanges.before(filled.start());
+    }
+    for (MaterializedView view : views) {
+      if (mayRebuildIfReadable(view)) {
+        rebuildable.add(view.name());
+      }
+    }
+    return rebuildable;
   }
 
-  /** Returns true if the view may get a full refresh, and otherwise records why not. */
-  private boolean classifyView(MaterializedView view, TimeRanges removedByCrashedWrite)
+  private boolean mayRebuildIfReadable(MaterializedView view)
       throws SqlFailure, InterruptedException {
-    boolean isBeforeWrite = removedByCrashedWrite.isEmpty();
-    String key = Names.fold(view.name());
-    ViewHistory history = inspectBase(view, isBeforeWrite);
-    TimeRanges bucket =
-        isBeforeWrite ? history.partlyExpiredBucketIn(withRewrittenRows()) : TimeRanges.none();
-    if (!bucket.isEmpty()) {
-      partlyExpired.put(key, bucket.start());
-      whyNoRefresh.put(
-          key, REASON_HAS_HISTORY + ", and a refresh of the bucket with the new rows drops them");
+    String failure;
+    try {
+      return mayRebuild(view);
+    } catch (SqlFailure e) {
+      if (!e.isPermanent() && !e.isDenied()) {
+        throw e;
+      }
+      failure = e.describe();
+    } catch (SfException e) {
+      if (Allowed.RULES.contains(e.code())) {
+        throw e;
+      }
+      failure = e.detail();
+    }
+    String why = "its rows could not be compared with its base (%s)".formatted(failure);
+    if (change.how() != Change.ADDS) {
+      leave(view, why);
+    }
+    whyNoRefresh.put(key(view), why);
+    return false;
+  }
+
+  private boolean mayRebuild(MaterializedView view) throws SqlFailure, InterruptedException {
+    boolean onlyAdds = change.how() == Change.ADDS;
+    Optional<String> broken = brokenQuery(view);
+    if (broken.isPresent()) {
+      if (!onlyAdds || !view.isInvalid()) { // new rows make a stopped view no worse
+        leave(view, broken.get());
+      }
+      whyNoRefresh.put(key(view), broken.get());
       return false;
     }
-    Optional<String> risk = riskOfFullRefresh(view, history, removedByCrashedWrite);
-    risk.ifPresent(why -> whyNoFullRefresh.put(key, why));
-    return risk.isEmpty();
-  }
-
-  /**
-   * The changed times, and the rest of each partition in which a DELETE leaves rows. It inserts
-   * those rows again, so the server refreshes their buckets too.
-   */
-  private TimeRanges withRewrittenRows() throws SqlFailure, InterruptedException {
-    if (change != Change.DELETES) {
-      return replaced;
+    ViewHistory history = ViewHistory.of(db, view);
+    boolean stops = view.isInvalid() || (!onlyAdds && !db.release().keepsViewsValid());
+    if (!view.isInvalid() && (!stops || db.release().number() == 0)) {
+      requireServerKeepsHistory(view, history);
     }
-    Partitions partitions = new Partitions(db, db.require(table));
-    return partitions.wouldRemoveOtherRows(replaced)
-        ? replaced.or(partitions.cutBy(replaced))
-        : replaced;
-  }
-
-  /** The times to which the write may add rows, including the survivors of a DELETE. */
-  TimeRanges insertedTimes() throws SqlFailure, InterruptedException {
-    return change == Change.DELETES ? withRewrittenRows().minus(replaced) : replaced;
-  }
-
-  /** Reads the partitions of the view's base. If the base is the table, notes where it begins. */
-  private ViewHistory inspectBase(MaterializedView view, boolean isBeforeWrite)
-      throws SqlFailure, InterruptedException {
-    db.requireApplied(view.name());
-    Partitions base = new Partitions(db, db.require(view.base()));
-    TimeRanges timesWithRows = base.filled();
-    if (isDirectlyOverTable(view)) {
-      if (isBeforeWrite) {
-        beforeFirstPartition =
-            timesWithRows.isEmpty() ? TimeRanges.all() : TimeRanges.before(timesWithRows.start());
+    if (onlyAdds && !view.isInvalid()) {
+      return false;
+    }
+    Optional<String> loss = lossOfFullRefresh(view, history, TimeRanges.none());
+    boolean needsChoice = !onlyAdds && loss.isPresent() && (stops || needsFullRefresh(view, history));
+    boolean givesUp = needsChoice && allowed.lifts(VIEW_HISTORY_LOST);
+    if (givesUp || givenUp.contains(Names.fold(view.base()))) {
+      givenUp.add(key(view));
+      requireNoLiveView(view.name());
+      return true;
+    }
+    if (loss.isEmpty()) {
+      if (stops && !onlyAdds) {
+        requireNoLiveView(view.name());
       }
-      watchFirstPartition(base, timesWithRows);
+      return true;
     }
-    return new ViewHistory(db, view, db.require(view.name()), base.table(), timesWithRows);
+    if (needsChoice && !allowed.lifts(VIEW_LEFT_STALE)) {
+      throw Allowed.rejection(
+          VIEW_HISTORY_LOST,
+          ("table '%s' was not changed. Materialized view '%s' can follow this statement only by a"
+                  + " full refresh, which would erase its history: %s. To keep the view's rows, and"
+                  + " leave it stale or stopped, set allow=%s.")
+              .formatted(table, view.name(), loss.get(), VIEW_LEFT_STALE),
+          "To erase the history");
+    }
+    boolean rangeErases =
+        needsChoice && !stops && history.existsIn(change.times().and(history.baseRanges()));
+    (rangeErases ? whyNoRefresh : whyNoFullRefresh).put(key(view), loss.get());
+    return false;
   }
 
-  boolean isDirectlyOverTable(MaterializedView view) {
-    return view.base().equalsIgnoreCase(table);
-  }
-
-  private void watchFirstPartition(Partitions partitions, TimeRanges timesWithRows)
+  /** The server computes each bucket with a new row again, whatever the connector does. */
+  private void requireServerKeepsHistory(MaterializedView view, ViewHistory history)
       throws SqlFailure, InterruptedException {
-    if (timesWithRows.isEmpty()) {
+    TimeRanges inserted = insertedByView.getOrDefault(Names.fold(view.base()), change.inserted());
+    TimeRanges buckets = history.buckets().toWholeBuckets(inserted).minus(ViewBuckets.frozen(view));
+    insertedByView.put(key(view), buckets);
+    if (buckets.isEmpty() || allowed.lifts(VIEW_HISTORY_LOST)) {
       return;
     }
-    watchedForExpiry = partitions.partitionAt(timesWithRows.start()).minus(replaced);
-    if (db.count(partitions.table(), watchedForExpiry) == 0) {
-      watchedForExpiry = TimeRanges.none();
+    TimeRanges reloaded =
+        change.removed().wholeTimes().minus(new Partitions(db, history.base()).expired());
+    Optional<String> source =
+        history.existsIn(buckets.minus(reloaded))
+            ? Optional.of(view.base())
+            : history.expiredJoin(buckets);
+    if (source.isPresent()) {
+      throw Allowed.rejection(
+          VIEW_HISTORY_LOST,
+          ("table '%s' was not changed. QuestDB would compute the buckets %s of materialized view"
+                  + " '%s' again, without the rows that '%s' no longer has. Limit the statement to"
+                  + " later buckets.")
+              .formatted(table, buckets, view.name(), source.get()),
+          "To accept smaller aggregates in these buckets");
     }
   }
 
-  private Optional<String> riskOfFullRefresh(
-      MaterializedView view, ViewHistory history, TimeRanges removedByCrashedWrite)
+  /** For a view that stays valid: whether a refresh in place would erase or miss any rows. */
+  private boolean needsFullRefresh(MaterializedView view, ViewHistory history)
       throws SqlFailure, InterruptedException {
-    if (change == Change.ADDS && !view.isInvalid()) {
-      // Added rows need no full refresh of a valid view, so skip the search for history.
-      return Optional.of("it may hold history");
+    // The condition of an erasure also names times that only the view still has.
+    TimeRanges named = change.removed().times().or(change.times());
+    if (history.existsIn(named) || history.hasFrozenRowsIn(named)) {
+      return true;
     }
-    if (view.isInvalid() && !ViewRestart.isRefreshable(db.sql(), db.host(), view)) {
-      return Optional.of("the columns that its query reads have changed");
-    }
-    JoinedTables.Suspect joined =
-        new JoinedTables(db, view, history.viewTable(), history.base()).suspect().orElse(null);
-    // A write that replaces every row leaves no other time whose buckets the view could keep.
-    // And after a crash, the write's own changes make the view differ.
-    boolean mayKeepBuckets = !followsCrash && !replaced.covers(TimeRanges.all());
-    if (joined != null && joined.hasExpired() && mayKeepBuckets) {
-      return Optional.of(
-          "it joins table '%s', whose old rows may have expired".formatted(joined.name()));
-    }
-    if (joined != null) {
-      changedJoinedTables.put(Names.fold(view.name()), joined.name());
-    }
-    TimeRanges deleted = change == Change.DELETES ? replaced : TimeRanges.none();
-    if (history.hasFrozenRowsOutside(deleted)) {
+    Partitions partitions = new Partitions(db, db.require(table));
+    TimeRanges changed = history.buckets().toWholeBuckets(change.times());
+    return history.expiredJoin(changed.minus(change.deleted())).isPresent()
+        || new KeptRows(db, view).anyWithin(changed, change.reachAfter(partitions));
+  }
+
+  /** What a full refresh would erase, outside of the buckets that touch some times. */
+  private Optional<String> lossOfFullRefresh(
+      MaterializedView view, ViewHistory history, TimeRanges ignored)
+      throws SqlFailure, InterruptedException {
+    if (history.hasFrozenRowsOutside(change.deleted())) {
       return Optional.of("it has rows before its REFRESH LIMIT");
     }
-    // The crashed write has removed its rows on purpose, so their buckets are not history. But the
-    // TTL may have removed other rows of those times since.
-    TimeRanges ignored = TimeRanges.none();
-    if (isDirectlyOverTable(view) && !removedByCrashedWrite.isEmpty()) {
-      ignored = removedByCrashedWrite.minus(new Partitions(db, history.base()).expired());
+    if (history.existsOutside(ignored)) {
+      return Optional.of(HAS_HISTORY);
     }
-    return history.existsOutside(ignored) ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
+    boolean isDirect = view.base().equalsIgnoreCase(table);
+    if (isDirect && (change.isRetention() || change.expiresRows(history.partitions()))) {
+      return Optional.of("it has the aggregates of the table's oldest rows, which are about to go");
+    }
+    TimeRanges others = history.buckets().toWholeBuckets(ignored.or(change.deleted())).not();
+    return history
+        .expiredJoin(others)
+        .map("it joins table '%s', whose old rows may have expired"::formatted);
   }
 
-  private static String because(String why, Exception cause) {
-    return "%s (%s)".formatted(why, cause.getMessage());
+  /** Why the view's query will fail, or return other types than the view stores. */
+  private Optional<String> brokenQuery(MaterializedView view) throws InterruptedException {
+    if (change.newColumns() == null) {
+      return view.isInvalid() ? obstacle(view, "") : Optional.empty();
+    }
+    String with = statement("WITH %s AS (", table);
+    Optional<String> after = obstacle(view, with + change.newColumns() + ") ");
+    boolean wasThere =
+        after.isPresent()
+            && !view.isInvalid()
+            && obstacle(view, with + statement("SELECT * FROM %s) ", table)).isPresent();
+    return wasThere ? Optional.empty() : after;
   }
 
-  /**
-   * Before a DELETE, backs up the rows that views will lose, and forbids any refresh of a view
-   * whose rows are not saved. Returns the views that may still get a full refresh.
-   *
-   * @param views all views, each after its base
-   * @param fullyRefreshable the result of {@link #classify}
-   */
-  List<String> saveDeletedRows(
-      List<MaterializedView> views, List<String> fullyRefreshable, Consumer<Warning> warnings)
+  private Optional<String> obstacle(MaterializedView view, String with)
       throws InterruptedException {
-    // Only fully refreshable views are backed up, so the others must not be refreshed at all.
-    whyNoRefresh.putAll(whyNoFullRefresh);
-    List<String> saved = new ArrayList<>();
-    for (MaterializedView view : views) {
-      String key = Names.fold(view.name());
-      if (whyNoRefresh.containsKey(Names.fold(view.base()))) {
-        whyNoRefresh.putIfAbsent(key, "its base was not refreshed");
-      } else if (fullyRefreshable.contains(view.name())) {
-        try {
-          save(view, warnings);
-          saved.add(view.name());
-        } catch (SqlFailure | SfException e) {
-          whyNoRefresh.put(key, because(REASON_NOT_SAVED, e));
-        }
+    return ViewRestart.obstacle(db.sql(), db.host(), view, with);
+  }
+
+  private void requireNoLiveView(String base) throws SqlFailure, InterruptedException {
+    if (!allowed.lifts(VIEW_LEFT_STALE)) {
+      for (Object live : Views.live(db, base).orElse(List.of())) {
+        String why = "it keeps its results for the rows that '%s' loses".formatted(base);
+        throw Views.cannotFollow(table, "Live view '%s'".formatted(live), why);
       }
     }
-    return saved;
   }
 
-  private void save(MaterializedView view, Consumer<Warning> warnings)
-      throws SqlFailure, InterruptedException {
-    SavedHistory backup = new SavedHistory(db, db.require(view.name()));
-    Partitions partitions = new Partitions(db, db.require(table));
-    TimeRanges timesWithRows = partitions.filled();
-    if (timesWithRows.isEmpty()) {
-      return;
-    }
-    Instant baseStart = timesWithRows.start();
-    if (endsInsideBucketAndPartition(view, partitions)) {
-      // The last run of such a job has left only a part of the first partition.
-      baseStart = db.timeOfRow(partitions.table(), timesWithRows, /* row= */ 0).orElse(baseStart);
-    }
-    long rows = backup.copyRows(replaced, baseStart, warnings);
-    if (rows > 0) {
-      warnings.accept(
-          new Warning(
-              WarningCode.VIEW_ROWS_SAVED,
-              ("This DELETE takes %s rows from materialized view '%s', so they were saved in table"
-                   + " '%s'. To keep them in the view, let the server remove old rows instead, by"
-                   + " giving the table a retention period (SET TTL) of at least %s. To delete them"
-                   + " without saving, set save_view_history=off.")
-                  .formatted(rows, view.name(), backup.name(), ShortTtl.SAFE_TTL)));
+  private void leave(MaterializedView view, String why) {
+    if (!allowed.lifts(VIEW_LEFT_STALE)) {
+      throw Views.cannotFollow(table, "Materialized view '%s'".formatted(view.name()), why);
     }
   }
 
   /**
-   * Nothing records where an earlier DELETE has ended, so this one stands for it. If they end at
-   * the edges of buckets, a saved bucket that the view still has comes from late rows, and must be
-   * saved too.
+   * Returns those of the views that still lose nothing by a full refresh, after a write has crashed.
+   * It has removed its rows on purpose, so their buckets are history only if they have expired.
    */
-  private boolean endsInsideBucketAndPartition(MaterializedView view, Partitions partitions)
-      throws SqlFailure, InterruptedException {
-    if (partitions.cutBy(replaced).isEmpty()) {
-      return false;
+  List<String> afterCrash(List<MaterializedView> views) throws SqlFailure, InterruptedException {
+    followsCrash = !change.times().isEmpty();
+    List<String> rebuildable = new ArrayList<>();
+    for (MaterializedView view : views) {
+      try {
+        watchFirstPartition();
+        ViewHistory history = ViewHistory.of(db, view);
+        TimeRanges ignored =
+            view.base().equalsIgnoreCase(table)
+                ? change.times().minus(history.partitions().expired())
+                : TimeRanges.none();
+        lossOfFullRefresh(view, history, ignored)
+            .ifPresentOrElse(
+                why -> whyNoFullRefresh.put(key(view), why), () -> rebuildable.add(view.name()));
+      } catch (SqlFailure | SfException e) {
+        whyNoRefresh.put(key(view), "it could not be read (%s)".formatted(e.getMessage()));
+      }
     }
-    ViewBuckets buckets = new ViewBuckets(db, db.require(view.name()), view.sql());
-    Instant end = replaced.edges().get(1); // of the range without a lower bound
-    TimeRanges last = buckets.lastBefore(end);
-    return !last.isEmpty() && buckets.length().isInsideBucket(end, last.start());
+    return rebuildable;
   }
 
-  /** The start of the bucket that loses its expired rows if the server refreshes it. */
-  Optional<Instant> partlyExpiredBucket(MaterializedView view) {
-    return Optional.ofNullable(partlyExpired.get(Names.fold(view.name())));
+  /** Returns the partitions that have rows. */
+  private TimeRanges watchFirstPartition() throws SqlFailure, InterruptedException {
+    Partitions partitions = new Partitions(db, db.require(table));
+    TimeRanges filled = partitions.filled();
+    if (!filled.isEmpty()) {
+      TimeRanges staying = partitions.partitionAt(filled.start()).minus(change.times());
+      watchedForExpiry = db.count(partitions.table(), staying) == 0 ? TimeRanges.none() : staying;
+    }
+    return filled;
   }
 
-  /** A joined table with a TTL, if a full refresh is allowed and may give other results. */
-  Optional<String> changedJoinedTable(MaterializedView view) {
-    return Optional.ofNullable(changedJoinedTables.get(Names.fold(view.name())))
-        .filter(unused -> knownObjection(view).isEmpty());
-  }
-
-  void forbidFullRefreshOfUnsaved(MaterializedView view, Exception cause) {
-    whyNoFullRefresh.put(Names.fold(view.name()), because(REASON_NOT_SAVED, cause));
-  }
-
-  /** Before the write, why a view will get no full refresh; empty if it may get one. */
-  Optional<String> knownObjection(MaterializedView view) {
-    String key = Names.fold(view.name());
-    return Optional.ofNullable(whyNoRefresh.getOrDefault(key, whyNoFullRefresh.get(key)));
+  /** Whether the user has chosen a full refresh, although the view has history. */
+  boolean isGivenUp(MaterializedView view) {
+    return givenUp.contains(key(view));
   }
 
   /** Why a view must get no refresh at all; empty if it may get one. */
   Optional<String> objectionToRefresh(MaterializedView view) {
-    return Optional.ofNullable(whyNoRefresh.get(Names.fold(view.name())));
+    return Optional.ofNullable(whyNoRefresh.get(key(view)));
   }
 
   /**
@@ -333,19 +324,16 @@ final class RefreshRules {
   Optional<String> objectionToFullRefresh(MaterializedView view, boolean wasAllowed)
       throws SqlFailure, InterruptedException {
     if (!wasAllowed) {
-      return Optional.of(
-          whyNoFullRefresh.getOrDefault(Names.fold(view.name()), "it may hold history"));
+      return Optional.of(whyNoFullRefresh.getOrDefault(key(view), "it may have history"));
     }
-    return hasFirstPartitionExpired() ? Optional.of(REASON_HAS_HISTORY) : Optional.empty();
+    boolean hasExpired =
+        !allowed.lifts(VIEW_HISTORY_LOST)
+            && !watchedForExpiry.isEmpty()
+            && db.count(db.require(table), watchedForExpiry) == 0;
+    return hasExpired ? Optional.of(HAS_HISTORY) : Optional.empty();
   }
 
-  private boolean hasFirstPartitionExpired() throws SqlFailure, InterruptedException {
-    return !watchedForExpiry.isEmpty() && db.count(db.require(table), watchedForExpiry) == 0;
-  }
-
-  /** Adds to a view's reason that it keeps removed rows, and how to be rid of them. */
-  void noteKeptRows(MaterializedView view) {
-    whyNoFullRefresh.computeIfPresent(
-        Names.fold(view.name()), (name, why) -> why + KEPT_ROWS_SUFFIX);
+  private static String key(MaterializedView view) {
+    return Names.fold(view.name());
   }
 }

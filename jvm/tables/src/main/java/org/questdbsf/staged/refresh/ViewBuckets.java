@@ -65,19 +65,6 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
     return whole;
   }
 
-  /** As {@link #toWholeBuckets}, and back to the start of a first bucket that has no rows yet. */
-  TimeRanges toStoredOrNewBuckets(TimeRanges times) throws SqlFailure, InterruptedException {
-    TimeRanges whole = toWholeBuckets(times);
-    if (whole.isEmpty()) {
-      return whole;
-    }
-    return db.newest(view, TimeRanges.before(whole.start()))
-        .map(
-            stored ->
-                whole.or(TimeRanges.of(length().startOf(whole.start(), stored), whole.start())))
-        .orElse(whole);
-  }
-
   /**
    * The view's first and last bucket in each unit of time. To find a bucket outside some ranges, it
    * is enough to test these, if the ranges have no gap within a unit.

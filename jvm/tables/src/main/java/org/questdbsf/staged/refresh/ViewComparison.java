@@ -37,18 +37,10 @@ record ViewComparison(
     boolean match() {
       return areClose(stored, computed);
     }
-
-    boolean repeat(Sums earlier) {
-      return areClose(stored, earlier.stored) && areClose(computed, earlier.computed);
-    }
-
-    boolean haveMoreStoredRows() {
-      return (Long) stored.get(0) > (computed.isEmpty() ? 0 : (Long) computed.get(0));
-    }
   }
 
   /** Runs the view's own query, which may read the whole base. Empty if the server rejects it. */
-  Optional<Sums> of(TimeRanges starts) throws SqlFailure, InterruptedException {
+  private Optional<Sums> of(TimeRanges starts) throws SqlFailure, InterruptedException {
     return unlessRejected(() -> sums(starts, /* with= */ ""));
   }
 

@@ -2,15 +2,24 @@ package org.questdbsf.staged.refresh;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.sqltext.StoredQuery;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
 
 /**
  * Finds out whether a materialized view has history, which a full refresh would erase. {@link
@@ -36,16 +45,32 @@ record ViewHistory(
    */
   private static final int MAX_COMPARED = 8;
 
-  /**
-   * Whether the view has history.
-   *
-   * @param ignored buckets that touch these ranges are not tested
-   */
+  static ViewHistory of(StagingSql db, MaterializedView view)
+      throws SqlFailure, InterruptedException {
+    db.requireApplied(view.name());
+    Partitions base = new Partitions(db, db.require(view.base()));
+    return new ViewHistory(db, view, db.require(view.name()), base.table(), base.filled());
+  }
+
+  Partitions partitions() {
+    return new Partitions(db, base);
+  }
+
+  /** Whether any bucket that touches these times has history. */
+  boolean existsIn(TimeRanges times) throws SqlFailure, InterruptedException {
+    return !times.isEmpty() && exists(buckets().toWholeBuckets(times), TimeRanges.none());
+  }
+
+  /** Whether any bucket that does not touch these times has history. */
   boolean existsOutside(TimeRanges ignored) throws SqlFailure, InterruptedException {
+    return exists(TimeRanges.all(), ignored);
+  }
+
+  private boolean exists(TimeRanges searched, TimeRanges ignored)
+      throws SqlFailure, InterruptedException {
     SortedSet<Instant> bucketsToCompare = new TreeSet<>();
     Instant firstRow = db.timeOfRow(base, TimeRanges.all(), /* row= */ 0).orElse(Instant.EPOCH);
-    PartitionUnit grain = new Partitions(db, base).grain();
-    for (TimeRanges bucket : buckets().outermost(TimeRanges.all(), grain)) {
+    for (TimeRanges bucket : buckets().outermost(searched, partitions().grain())) {
       Instant bucketStart = bucket.start();
       if (ignored.overlaps(bucket)) {
         continue;
@@ -58,9 +83,11 @@ record ViewHistory(
       }
     }
     // A backfill may have restored only the beginning of an expired partition.
-    TimeRanges firstPartition = new Partitions(db, base).partitionAt(firstRow);
+    TimeRanges firstPartition = partitions().partitionAt(firstRow).and(searched.hull());
     TimeRanges last =
-        db.newest(viewTable, firstPartition).map(buckets()::at).orElse(TimeRanges.none());
+        firstPartition.isEmpty()
+            ? firstPartition
+            : db.newest(viewTable, firstPartition).map(buckets()::at).orElse(TimeRanges.none());
     if (!last.isEmpty() && !ignored.overlaps(last) && db.count(base, last) == 0) {
       bucketsToCompare.add(last.start());
     }
@@ -87,16 +114,53 @@ record ViewHistory(
   }
 
   /**
-   * The bucket in which the base begins, if a write to these times touches it, and it still
-   * includes older rows that the base has lost. Any refresh of it would drop their share.
+   * A joined table with a TTL, if the query now gives other results for buckets that begin in these
+   * times. Nothing tells its changed rows from expired ones. The newest bucket does not count,
+   * because the next row of any writer refreshes it.
    */
-  TimeRanges partlyExpiredBucketIn(TimeRanges times) throws SqlFailure, InterruptedException {
-    if (baseRanges.isEmpty()) {
-      return TimeRanges.none();
+  Optional<String> expiredJoin(TimeRanges times) throws SqlFailure, InterruptedException {
+    Optional<String> joined = joinedTableWithTtl();
+    TimeRanges stored =
+        joined.isEmpty() ? TimeRanges.none() : KeptRows.firstToLastRow(db, viewTable);
+    if (stored.isEmpty()) {
+      return Optional.empty();
     }
-    TimeRanges straddling = buckets().lastBefore(baseRanges.start());
-    boolean isTouchedByWrite = straddling.overlaps(times.and(baseRanges));
-    return isTouchedByWrite && hasLostRows(straddling.start()) ? straddling : TimeRanges.none();
+    TimeRanges closed = TimeRanges.before(stored.end().minus(1, ChronoUnit.MICROS));
+    TimeRanges starts = times.and(stored).and(closed).shortened();
+    ViewComparison comparison = new ViewComparison(db, view, viewTable, base);
+    if (starts.isEmpty() || !comparison.mayDifferNearby(starts)) {
+      return Optional.empty();
+    }
+    // A view that lags differs too.
+    new LenientWait(db.sql(), db.host(), unused -> {})
+        .awaitViewsOver(ViewList.of(db.sql(), db.host()), List.of(view.name()));
+    return comparison.mayDiffer(starts) ? joined : Optional.empty();
+  }
+
+  private Optional<String> joinedTableWithTtl() throws SqlFailure, InterruptedException {
+    List<String> sources = new ArrayList<>(view.otherSources());
+    if (sources.isEmpty()) {
+      return Optional.empty();
+    }
+    Map<String, String> plainViews = new HashMap<>();
+    db.rows("SELECT view_name, view_sql FROM views()")
+        .forEach(row -> plainViews.put(Names.fold((String) row.get(0)), (String) row.get(1)));
+    for (int i = 0; i < sources.size(); i++) {
+      String query = plainViews.remove(sources.get(i));
+      if (query != null) {
+        sources.addAll(StoredQuery.of(query).tables());
+      }
+    }
+    return db.rows("SELECT table_name FROM tables() WHERE ttlValue > 0").stream()
+        .map(row -> (String) row.get(0))
+        .filter(name -> sources.contains(Names.fold(name)) && !name.equalsIgnoreCase(view.base()))
+        .findFirst();
+  }
+
+  /** Whether the view has rows for these times that are older than its REFRESH LIMIT. */
+  boolean hasFrozenRowsIn(TimeRanges times) throws SqlFailure, InterruptedException {
+    TimeRanges frozen = times.and(ViewBuckets.frozen(view));
+    return !frozen.isEmpty() && db.count(viewTable, buckets().toWholeBuckets(frozen)) > 0;
   }
 
   /**
@@ -146,7 +210,7 @@ record ViewHistory(
     return db.transactionCount(base.name()) == view.appliedTxn();
   }
 
-  private ViewBuckets buckets() {
+  ViewBuckets buckets() {
     return new ViewBuckets(db, viewTable, view.sql());
   }
 
@@ -170,7 +234,7 @@ record ViewHistory(
       return db.release().mayHavePolicies();
     }
     Instant newest = db.newest(base, TimeRanges.all()).orElse(baseStart);
-    TimeRanges pastTtl = new Partitions(db, base).expired(newest);
+    TimeRanges pastTtl = partitions().expired(newest);
     return pastTtl.contains(baseStart.minusNanos(1));
   }
 }

@@ -15,6 +15,7 @@ import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
+import org.questdbsf.views.ViewRestart;
 
 /**
  * Refreshes a materialized view, and waits for the result, since a server only queues a REFRESH. If
@@ -73,8 +74,11 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
   /** Computes the view again. Erases it first, except as {@link KeptRows} describes. */
   void full() throws SqlFailure, InterruptedException {
     long baseTxn = awaitBaseApplied();
-    // Fail early if the query no longer compiles, because a refresh would still erase the view.
-    db.rows("EXPLAIN " + view.sql());
+    // A refresh that fails would still erase the view.
+    Optional<String> obstacle = ViewRestart.obstacle(db.sql(), db.host(), view, /* with= */ "");
+    if (obstacle.isPresent()) {
+      throw new SfException(ErrorCode.TABLE_MISMATCH, obstacle.get());
+    }
     MaterializedView before = current();
     refresh("FULL");
     await(before, now -> now.appliedTxn() >= baseTxn && refreshEndedBetween(before, now));

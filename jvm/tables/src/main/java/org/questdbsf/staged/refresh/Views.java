@@ -2,34 +2,26 @@ package org.questdbsf.staged.refresh;
 
 import static org.questdbsf.metadata.Sql.literal;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.MaterializedView;
-import org.questdbsf.views.ViewFaults;
 import org.questdbsf.views.ViewList;
 
 /**
- * Brings a table's materialized views up to date after a write that adds, replaces or deletes rows,
- * and warns of each view that cannot be refreshed safely. An instance serves one write:
- *
- * <ul>
- *   <li>Before the change, call {@link #findRebuildable}. A DELETE may then call {@link
- *       #saveDeletedRows}.
- *   <li>After it, call {@link #refreshAfterChange}, and {@link #warnOfLiveViews} if rows were
- *       removed.
- *   <li>To finish for a crashed write, call only {@link #refreshAfterCrash}.
- * </ul>
- *
- * <p>{@link MaterializedView} defines the terms. <i>Live views</i> are another kind of QuestDB
- * view, about which this class only warns.
+ * Keeps a table's materialized views right through one statement. Call {@link #check} before the
+ * change, and {@link #refreshAfterChange} after it. To finish for a crashed write, call only {@link
+ * #refreshAfterCrash}. {@link MaterializedView} defines the terms.
  */
 public final class Views {
   /** What a write does to the rows in the time ranges that it touches. */
@@ -47,23 +39,23 @@ public final class Views {
   private final Consumer<Warning> warnings;
 
   private ViewList all = ViewList.none();
-
-  /** The times whose rows differ after the write. */
-  private TimeRanges differing = TimeRanges.all();
+  private Allowed allowed = Allowed.NONE;
 
   /** The table's views as last listed, each after its base; null until then. */
   private List<MaterializedView> found;
 
-  /**
-   * How each view may be refreshed; null until {@link #findRebuildable} or {@link
-   * #refreshAfterCrash}.
-   */
+  /** How each view may be refreshed; null until that is decided. */
   private RefreshRules rules;
 
   public Views(StagingSql db, String table, Consumer<Warning> warnings) {
     this.db = db;
     this.table = table;
     this.warnings = warnings;
+  }
+
+  /** Takes the rules that the user has lifted. */
+  public void allow(Allowed lifted) {
+    allowed = lifted;
   }
 
   private List<MaterializedView> reloadViews() throws SqlFailure, InterruptedException {
@@ -91,61 +83,66 @@ public final class Views {
       return Optional.of(
           db.rows(query.formatted(literal(base))).stream().map(row -> row.get(0)).toList());
     } catch (SqlFailure e) {
-      if (!e.isPermanent()) {
+      if (!e.isPermanent() && !e.isDenied()) {
         throw e;
       }
       return e.isUnknownFunction() ? Optional.of(List.of()) : Optional.empty();
     }
   }
 
+  /** The error for a view that no refresh can bring up to date. */
+  public static SfException cannotFollow(String table, String view, String why) {
+    return Allowed.rejection(
+        ErrorCode.VIEW_LEFT_STALE,
+        "table '%s' was not changed. %s cannot follow this statement: %s."
+            .formatted(table, view, why),
+        "To run the statement, and repair the view yourself");
+  }
+
   /**
-   * Decides how each view may be refreshed. Call this before the table's rows of these times
-   * change. Must not overlap another overwrite: view rows in a range which that overwrite has
-   * emptied, but not yet refilled, would look like history. Also gives the {@link ViewForecast}.
+   * Rejects a change that a view cannot follow; see {@link RefreshRules}. Must not overlap another
+   * overwrite, whose briefly empty partitions would make a view's rows look like history.
    *
    * @return the views that may get a full refresh
+   * @throws SfException VIEW_HISTORY_LOST or VIEW_LEFT_STALE
    */
-  public List<String> findRebuildable(Change how, TimeRanges times)
-      throws SqlFailure, InterruptedException {
-    return findRebuildable(how, times, times);
+  public List<String> check(BaseChange change) throws SqlFailure, InterruptedException {
+    boolean isOutdated = found != null;
+    if (exist() && change.how() != Change.ADDS) {
+      new LenientWait(db.sql(), db.host(), warnings).awaitViewsOver(all, List.of(table));
+      isOutdated = true;
+    }
+    if (isOutdated && !found.isEmpty()) {
+      reloadViews();
+    }
+    rules = new RefreshRules(db, table, change, allowed);
+    return rules.check(found, all.joining(table));
   }
 
   /**
-   * As {@link #findRebuildable(Change, TimeRanges)}, for a write that restores some of the rows.
-   *
-   * @param replaced the write's own times, outside of which all rows stay as they were
+   * Rejects a DELETE while a table exists to which release 0.11.0 or earlier has copied rows of one
+   * of the views. The deleted rows would live on there, under a name that the user never chose.
    */
-  public List<String> findRebuildable(Change how, TimeRanges times, TimeRanges replaced)
-      throws SqlFailure, InterruptedException {
-    differing = times.and(replaced);
-    if (how == Change.DELETES && exist()) {
-      reloadViews();
-      new LenientWait(db.sql(), db.host(), warnings).awaitViewsOver(all, List.of(table));
+  public void requireNoOldCopy() throws SqlFailure, InterruptedException {
+    if (!exist()) {
+      return;
     }
-    rules = new RefreshRules(db, table, how, times);
-    List<String> rebuildable = classifyViews(/* removed= */ TimeRanges.none());
-    for (MaterializedView view : found) {
-      new ViewForecast(db, rules, warnings).prepare(view);
-      if (rules.knownObjection(view).isPresent()) {
-        rebuildable.remove(view.name());
+    String copies = "SELECT table_name FROM tables() WHERE table_name ~ '_(saved_history|kept)'";
+    for (List<Object> row : db.rows(copies)) {
+      String copy = (String) row.get(0);
+      String view = copy.replaceFirst("_(saved_history|kept)(_\\d+)*$", "");
+      if (!view.equals(copy) && all.find(view).filter(found::contains).isPresent()) {
+        String own = view + "_archive" + copy.substring(view.length()).replaceAll("_[a-z]+", "");
+        throw new SfException(
+            ErrorCode.TABLE_MISMATCH,
+            ("table '%s' was not changed. An earlier release has copied rows of materialized view"
+                    + " '%s' to table '%s', which a DELETE no longer adds to, and never deletes"
+                    + " from. A DELETE now removes its rows from the view for good, so use a TTL"
+                    + " for retention. To keep the copy as a table of your own, run: %s")
+                .formatted(
+                    table, view, copy, StagingSql.statement("RENAME TABLE %s TO %s", copy, own)));
       }
     }
-    return rebuildable;
-  }
-
-  private List<String> classifyViews(TimeRanges removed) throws SqlFailure, InterruptedException {
-    return exist() ? rules.classify(reloadViews(), removed) : new ArrayList<>();
-  }
-
-  /**
-   * Before a DELETE, copies the rows that the named views will lose into backup tables. A view
-   * whose rows are not saved gets no refresh at all, so that it keeps them.
-   *
-   * @param names the result of {@link #findRebuildable}
-   * @return the views that may still get a full refresh
-   */
-  public List<String> saveDeletedRows(List<String> names) throws InterruptedException {
-    return rules.saveDeletedRows(found, names, warnings);
   }
 
   /**
@@ -156,17 +153,13 @@ public final class Views {
    */
   public void refreshAfterChange(List<String> rebuildable) {
     RefreshPass pass = new RefreshPass(db, table, rules, warnings);
-    boolean hasLostRows = rules.change() != Change.ADDS;
+    boolean hasLostRows = rules.change().how() != Change.ADDS;
     if (hasLostRows) {
       pass.noteLostRows(table);
     }
     // After a removal, look again even if no view was found: one may have been created since.
     if (!found.isEmpty() || hasLostRows) {
       refreshAll(pass, rebuildable);
-    }
-    if (!differing.isEmpty()) {
-      ViewFaults.joining(db.withoutRetries().sql(), db.host(), all, table, differing.start())
-          .forEach(warnings);
     }
   }
 
@@ -179,18 +172,11 @@ public final class Views {
    */
   public void refreshAfterCrash(List<String> rebuildable, TimeRanges removed, Change how)
       throws SqlFailure, InterruptedException {
-    rules = new RefreshRules(db, table, how, removed);
-    List<String> stillRebuildable = classifyViews(removed);
-    stillRebuildable.retainAll(rebuildable);
-    for (MaterializedView view : found) {
-      if (stillRebuildable.contains(view.name())) {
-        new JoinedViewCopy(db, rules, view, warnings).beforeFullRefresh();
-        rules.knownObjection(view).ifPresent(unsaved -> stillRebuildable.remove(view.name()));
-      }
-    }
-    refreshAll(new RefreshPass(db, table, rules, warnings), stillRebuildable);
-    if (!removed.isEmpty()) {
-      ViewFaults.joining(all, List.of(table)).forEach(warnings);
+    if (exist()) {
+      rules = new RefreshRules(db, table, BaseChange.of(how, RowSet.of(removed)), Allowed.NONE);
+      List<String> stillRebuildable = rules.afterCrash(found);
+      stillRebuildable.retainAll(rebuildable);
+      refreshAll(new RefreshPass(db, table, rules, warnings), stillRebuildable);
     }
   }
 
@@ -206,25 +192,6 @@ public final class Views {
               WarningCode.VIEW_NOT_CHECKED,
               "Materialized views of table '%s' may be invalid (%s); see materialized_views()."
                   .formatted(table, e)));
-    }
-  }
-
-  /** Warns that the table's live views keep their results for the removed rows. Never throws. */
-  public void warnOfLiveViews() {
-    try {
-      for (Object view : live(db, table).orElse(List.of())) {
-        warnings.accept(
-            new Warning(
-                WarningCode.LIVE_VIEW_STALE,
-                "Live view '%s' keeps its results for the rows that table '%s' has lost. To be rid of them, create it again."
-                    .formatted(view, table)));
-      }
-    } catch (SqlFailure | InterruptedException e) {
-      StagingSql.keepInterrupt(e);
-      warnings.accept(
-          new Warning(
-              WarningCode.VIEW_NOT_CHECKED,
-              "Live views of table '%s' may show removed rows (%s).".formatted(table, e)));
     }
   }
 }

@@ -1,14 +1,12 @@
 /**
- * How materialized views follow a staged write. The package {@code views} defines their terms.
+ * How materialized views follow a statement. The package {@code views} defines their terms.
  *
- * <p>{@link org.questdbsf.staged.refresh.Views} lets each {@code MaterializedView} follow a write,
- * in a {@code RefreshPass}. That gives it the {@code ViewRefresh} which the {@code RefreshRules}
- * allow, and checks the result for {@code RangeErrors} and {@code KeptRows}. {@code ViewForecast}
- * warns before the change. {@code RowRemoval} applies {@code KeptRows} to a user's own statement.
+ * <p>{@link org.questdbsf.staged.refresh.Views} takes a {@link
+ * org.questdbsf.staged.refresh.BaseChange}, which the {@code RefreshRules} reject if a view cannot
+ * follow it. After the change, a {@code RefreshPass} gives each view its {@code ViewRefresh}, and
+ * checks the result for {@code RangeErrors} and {@code KeptRows}.
  *
- * <p>{@code ViewHistory} with {@code ViewBuckets} finds rows that a refresh would erase, and {@code
- * SavedHistory} keeps the rows that a DELETE takes from a view. {@code JoinedTables} finds the rows
- * that depend on expired rows of another table, and {@code JoinedViewCopy} keeps those. A {@code
+ * <p>{@code ViewHistory} with {@code ViewBuckets} finds rows that a refresh would erase. A {@code
  * ViewComparison} gives the evidence.
  *
  * <p>May depend on: {@code staged.server}, and what that may depend on.

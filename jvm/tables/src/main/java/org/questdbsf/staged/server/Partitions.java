@@ -173,7 +173,8 @@ public record Partitions(StagingSql db, TableDescription table) {
         .toList();
   }
 
-  private List<StagingSql.Span> spansOf(RowSet rows) throws SqlFailure, InterruptedException {
+  /** The first and the last of these rows in each {@link #grain}. */
+  public List<StagingSql.Span> spansOf(RowSet rows) throws SqlFailure, InterruptedException {
     if (rows.times().isEmpty()) {
       return List.of();
     }

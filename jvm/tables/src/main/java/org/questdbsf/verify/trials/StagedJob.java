@@ -57,9 +57,9 @@ record StagedJob(Sandbox box, StagedWrite write, PreparedWrite prepared) impleme
     }
   }
 
-  /** Removes the rows of some times, and saves what views lose by that. */
+  /** Removes the rows of some times. */
   static void delete(Sandbox box, String table, TimeRanges times) throws InterruptedException {
-    replacing(box, table, new Replaced.Times(times)).prepared.delete(true);
+    replacing(box, table, new Replaced.Times(times)).prepared.delete();
   }
 
   /**

@@ -39,7 +39,7 @@ final class ViewTrials {
             ViewTrials::views),
         new Trial(
             "materialized-views",
-            "materialized views follow an overwrite and a delete, and their history is saved",
+            "materialized views follow an overwrite and a delete",
             "overwrites and DELETE on a table with materialized views",
             ViewTrials::materialized),
         new Trial(
@@ -138,10 +138,6 @@ final class ViewTrials {
           view.getKey() + " after a delete",
           view.getValue(),
           Tick.both(Tick.ofDays(100, 2), fewer));
-      box.expect(
-          "the saved history of " + view.getKey(),
-          view.getValue() + "_saved_history",
-          Tick.ofDays(100, 0));
     }
   }
 

@@ -1,8 +1,6 @@
 package org.questdbsf.staged.refresh;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,8 +26,7 @@ class ViewBucketsTest {
   void aBucketEndsWhereTheNextBegins(String query, Instant start, Instant end) {
     ViewBuckets buckets = new ViewBuckets(null, null, query);
     assertEquals(TimeRanges.of(start, end), buckets.at(start));
-    assertFalse(buckets.length().isInsideBucket(end, start));
-    assertTrue(buckets.length().isInsideBucket(end.minusMillis(1), start));
-    assertTrue(buckets.length().isInsideBucket(end.plusMillis(1), start));
+    assertEquals(end, buckets.length().startOf(end, start));
+    assertEquals(start, buckets.length().startOf(end.minusMillis(1), start));
   }
 }

@@ -78,14 +78,13 @@ public final class StagedRun {
    *
    * @param onLateEnd see {@link #whenEndedLate}
    */
-  public static void delete(
-      StagedRuns runs, StagedWrite write, boolean savesHistory, Consumer<Throwable> onLateEnd)
+  public static void delete(StagedRuns runs, StagedWrite write, Consumer<Throwable> onLateEnd)
       throws InterruptedException {
     StagedRun run = new StagedRun(runs, write, "deletion");
     run.watch(() -> true);
     try (RunningStatement statement = run.watchStatement()) {
       PreparedWrite prepared = write.prepare();
-      run.finish(statement, () -> prepared.delete(savesHistory));
+      run.finish(statement, prepared::delete);
     } finally {
       run.close();
       run.whenEndedLate(onLateEnd);

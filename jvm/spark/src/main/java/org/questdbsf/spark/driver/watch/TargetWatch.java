@@ -61,7 +61,6 @@ public final class TargetWatch {
   @Nullable private Future<?> earlierLook;
   @Nullable private Future<?> unawaited; // the first look
   @Nullable private Long lookedUpAt;
-  private boolean mayCheckJoins; // the last request was answered, and no check is on its way
   private boolean isQueued;
   private boolean isClosed;
 
@@ -107,29 +106,9 @@ public final class TargetWatch {
     lookedUpAt = time;
   }
 
-  /**
-   * See {@link ViewWatch#wrote}. If a view joins one of the tables by time, also waits briefly for
-   * {@link ViewWatch#checkJoins}, unless the server has left the previous check unanswered.
-   *
-   * @param hasTimes false if the timestamps say nothing of when the rows arrive
-   */
-  public void tookRows(Map<String, TimeSpan> times, boolean hasTimes) {
+  /** See {@link ViewWatch#wrote}. */
+  public void tookRows(Map<String, TimeSpan> times) {
     views.wrote(times);
-    if (!hasTimes) {
-      views.wroteAtAnyTime(times.keySet());
-    }
-    Future<?> check = null;
-    synchronized (this) {
-      if (mayCheckJoins && views.hasUncheckedJoins()) {
-        mayCheckJoins = false;
-        check = scheduler.schedule(this::checkJoins, 0);
-      }
-    }
-    await(check);
-  }
-
-  private void checkJoins() {
-    ask(views::checkJoins);
   }
 
   private long millisToNextLook() {
@@ -222,9 +201,6 @@ public final class TargetWatch {
     Endpoint host = sql.server().byHealth(login.endpoints()).get(0);
     try {
       requests.send(sql, host);
-      synchronized (this) {
-        mayCheckJoins = true;
-      }
     } catch (SqlFailure e) {
       LOG.debug("Cannot check the written tables on {}: {}", host, e.describe());
       if (e.isPermanent() || e.isDenied() || e.isRefusedLogin()) {

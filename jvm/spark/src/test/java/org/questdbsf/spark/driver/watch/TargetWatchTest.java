@@ -40,7 +40,7 @@ class TargetWatchTest extends WithTestServer {
 
   @BeforeEach
   void createView() throws InterruptedException {
-    sql("CREATE TABLE {} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY TTL 3 DAYS WAL");
+    sql("CREATE TABLE {} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL");
     sql("INSERT INTO {} VALUES (0, 1)");
     sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, sum(v) v FROM {} SAMPLE BY 1M)");
     awaitView("refresh_base_table_txn = 1");
@@ -77,14 +77,14 @@ class TargetWatchTest extends WithTestServer {
     awaitView("view_status = 'invalid'");
     writeTwiceAndLook();
     writeTwiceAndLook();
-    assertEquals(
-        List.of(WarningCode.VIEW_TTL_TOO_SHORT, WarningCode.VIEW_INVALID),
-        Warnings.codes(warnings));
+    assertEquals(List.of(WarningCode.VIEW_INVALID), Warnings.codes(warnings));
     assertEquals(List.of(0L, TargetWatch.INTERVAL_MILLIS, TargetWatch.INTERVAL_MILLIS), delays);
   }
 
   @Test
   void aLookThatOutlastsItsAppendStillWarns() throws InterruptedException {
+    sql("UPDATE {} SET v = 2");
+    awaitView("view_status = 'invalid'");
     gateway.rule =
         sent -> {
           gateway.rule = later -> null;
@@ -112,7 +112,9 @@ class TargetWatchTest extends WithTestServer {
   }
 
   @Test
-  void aUserWhoMayNotListViewsIsLeftAlone() {
+  void aUserWhoMayNotListViewsIsLeftAlone() throws InterruptedException {
+    sql("UPDATE {} SET v = 2");
+    awaitView("view_status = 'invalid'");
     gateway.answer("materialized_views", SqlGateway.Answer.error(400, "Access denied"));
     writeTwiceAndLook();
     writeTwiceAndLook();
