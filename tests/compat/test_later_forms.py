@@ -65,15 +65,20 @@ def test_the_marks_in_the_record_are_understood(
     server.assert_rows("guessed", "id", [[1], [2]])
 
 
-def test_a_delete_adds_to_the_saved_history(
+def test_a_delete_waits_until_the_saved_history_is_renamed(
     spark: Any, server: ServerProcess, table: str, release: str
 ) -> None:
     restore(server, release, "viewed")
     server.assert_count("viewed_daily", 2)
-    spark.sql(
-        f"DELETE FROM {catalog(spark, table, server.addr)}.viewed WHERE ts < '2026-01-03 00:00:00Z'"
-    )
-    server.assert_rows("viewed_daily_saved_history", "day(ts), v", [[1, 1], [2, 1]])
+    db = catalog(spark, table, server.addr)
+    delete = f"DELETE FROM {db}.viewed WHERE ts < '2026-01-03 00:00:00Z'"
+    with pytest.raises(Exception, match="TABLE_MISMATCH.*viewed_daily_saved_history") as caught:
+        spark.sql(delete)
+    server.sql(str(caught.value).partition("run: ")[2].splitlines()[0])
+    spark.sql(delete)
+    server.assert_rows("viewed_daily_archive", "day(ts), v", [[1, 1]])
+    server.assert_count("viewed_daily", 1)
+    server.sql("DROP TABLE viewed_daily_archive")
 
 
 @pytest.mark.nightly

@@ -69,6 +69,7 @@ def test_a_delete_leaves_the_history_of_an_older_type(spark, server, table, rele
     restore(server, release, "retyped")
     server.assert_count("retyped_daily", 1)
     db = catalog(spark, table, server.addr)
-    spark.sql(f"DELETE FROM {db}.retyped WHERE ts < '2026-01-04 00:00:00Z'")
+    with pytest.raises(Exception, match="TABLE_MISMATCH.*retyped_daily_saved_history"):
+        spark.sql(f"DELETE FROM {db}.retyped WHERE ts < '2026-01-04 00:00:00Z'")
     server.assert_rows("retyped_daily_saved_history_1", "day(ts), v", [[1, 1]])
-    server.assert_rows("retyped_daily_saved_history", "day(ts), v", [[2, 1.0], [3, 1.0]])
+    server.assert_rows("retyped_daily_saved_history", "day(ts), v", [[2, 1.0]])

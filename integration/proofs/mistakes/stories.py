@@ -32,10 +32,10 @@ class Scene:
     def name(self) -> str:
         return f"cures_{self.server.port}.{self.table}"
 
-    def sql(self, statement: str) -> list[Any]:
+    def sql(self, statement: str, **options: str) -> list[Any]:
         """Runs a statement in QuestDB, with ``{}`` for the table."""
         text = statement.replace("{}", self.table)
-        return list(execute(self.spark, text, addr=self.server.addr).collect())
+        return list(execute(self.spark, text, addr=self.server.addr, **options).collect())
 
     def rows(self, *days: int, value: int = 1) -> Any:
         stamps = ", ".join(f"TIMESTAMP '2026-01-{day:02} 12:00:00Z'" for day in days)
@@ -172,7 +172,7 @@ def _kept_days(scene: Scene) -> str:
 
 def _stopped_view(scene: Scene) -> str:
     scene.view("1d")
-    scene.sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-01'")
+    scene.sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-01'", allow="VIEW_LEFT_STALE")
     message = scene.warning("takes no new rows")
     scene.paste(message)
     scene.save(scene.rows(7, value=5), "append")
@@ -183,7 +183,7 @@ def _stopped_view(scene: Scene) -> str:
 
 def _view_of_other_types(scene: Scene) -> str:
     scene.view("1d")
-    scene.sql("ALTER TABLE {} ALTER COLUMN v TYPE DOUBLE")
+    scene.sql("ALTER TABLE {} ALTER COLUMN v TYPE DOUBLE", allow="VIEW_LEFT_STALE")
     message = scene.warning("takes no new rows")
     scene.paste(message)
     definition = scene.sql("SHOW CREATE MATERIALIZED VIEW {}_v")[0][0]
@@ -197,8 +197,7 @@ def _view_of_other_types(scene: Scene) -> str:
 
 def _short_ttl(scene: Scene) -> str:
     scene.view("1M")
-    scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
-    message = scene.warning("TTL")
+    message = error_of(lambda: scene.sql("ALTER TABLE {} SET TTL 7 DAYS"))
     scene.paste(message)
     scene.save(scene.rows(20), "append")
     scene.sql("INSERT INTO {} VALUES ('2026-01-31', 0, 1), ('2026-02-10', 0, 1)")
@@ -218,16 +217,6 @@ def _backlog(scene: Scene) -> str:
     scene.save(scene.rows(7, 20), "append")
     scene.sql("ALTER TABLE {} SET TTL 7 DAYS")
     assert (scene.total("{}"), scene.total("{}_v")) == (2, 2 * DAYS + 4)
-    return message
-
-
-def _retention_by_delete(scene: Scene) -> str:
-    scene.view("1d")
-    scene.spark.sql(f"DELETE FROM {scene.name} WHERE ts < '2026-01-02 00:00:00Z'")
-    message = scene.warning("SET TTL")
-    scene.sql("ALTER TABLE {} SET TTL 2 DAYS")
-    scene.save(scene.rows(7), "append")
-    assert scene.total("{}_v") + scene.total("{}_v_saved_history") == 2 * DAYS + 2
     return message
 
 
@@ -286,7 +275,6 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "a view whose types have changed": _view_of_other_types,
     "a TTL below a view's bucket": _short_ttl,
     "a backlog that outlasts a TTL": _backlog,
-    "retention by DELETE": _retention_by_delete,
     "a backfill without row IDs": _backfill_without_ids,
     "derived rows in a selective overwrite": _derived_overwrite,
     **plain_sender.ALL,

@@ -2,6 +2,8 @@
 
 After each step, the connector reads the table or a view at once. Plain SQL then reads them all, when the server has
 caught up. Every second append has neither read, so that the next step meets a server that is still behind.
+
+A statement that a view cannot follow must be rejected without a change. It then runs again with ``allow``.
 """
 
 from __future__ import annotations
@@ -10,12 +12,13 @@ import copy
 import re
 from collections import Counter
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from integration.proofs.reruns import life_sql as sql
 from integration.proofs.reruns.life_plan import Design, Move
+from integration.proofs.reruns.life_reader import Read, Reader, wrong_reads
 from integration.proofs.reruns.life_scope import Scope
 from integration.proofs.reruns.life_steps import Act, Script
 from integration.proofs.reruns.life_warnings import Inbox, name_of
@@ -47,6 +50,8 @@ class Story:
     """That of the last step."""
     faults: list[Fault] = field(default_factory=list)
     warnings: Counter[str] = field(default_factory=Counter)
+    counts: Counter[str] = field(default_factory=Counter)
+    """The rejections, and the reads beside steps."""
 
 
 class Diverged(Exception):
@@ -55,18 +60,23 @@ class Diverged(Exception):
 
 class Life:
     def __init__(
-        self, server: QuestDb, scope: Scope, inbox: Inbox, table: str, story: Story
+        self,
+        server: QuestDb,
+        scope: Scope,
+        inbox: Inbox,
+        table: str,
+        story: Story,
+        reader: Reader | None,
     ) -> None:
         self._server, self._scope, self._inbox = server, scope, inbox
-        self._table, self._story = table, story
+        self._table, self._story, self._reader = table, story, reader
         self._script = Script(story.design, table)
         self._heard: list[str] = []
         """The warnings of this step."""
         self._allowed: set[str] = set()
         self._named: set[str] = set()
         """The views that a message has named since they last followed the table."""
-        self._copies: set[str] = set()
-        """The tables in which a warning has said that rows of the view ``priced`` were saved."""
+        self._has_given_up_history = False
         self._before: tuple[list[Row], set[str]] | None = None
         """The rows in their order and the Parquet partitions, if they were read after the last step."""
 
@@ -93,13 +103,18 @@ class Life:
 
     def _step(self, move: Move, plan: Callable[[Move], Act]) -> None:
         model = self._script.model
+        model.states = []
+        model.note_state()
         old, had_gap = copy.deepcopy(model), model.gap is not None
         act = plan(move)
         self._story.program += ["", f"# {move.kind}"]
         self._heard, self._story.error = [], ""
         if act.rewrites:
             self._named.clear()
-        if error := self._run(act.lines):
+        with self._reading(move, act) as reads:
+            error = self._run(act.lines)
+        self._judge_rejections(move, act, had_history=old.has_expired or bool(old.stopped))
+        if error:
             self._story.error = error
             self._judge_error(move, act, error)
             if act.interrupted and model.gap is not None:  # Its error stands for the views too.
@@ -115,7 +130,41 @@ class Life:
             self._before = None
         else:
             self._compare(move, act)
+        self._judge_reads(move, act, reads)
         self._judge_warnings(act)
+
+    def _reading(self, move: Move, act: Act) -> AbstractContextManager[list[Read]]:
+        if self._reader is None or move.kind == "set up" or not act.has_known_states:
+            return nullcontext([])
+        sources = ("", *self._story.design.views)
+        return self._reader.beside({source: self._spark_query(source) for source in sources})
+
+    def _judge_reads(self, move: Move, act: Act, reads: list[Read]) -> None:
+        model = self._script.model
+        model.note_state()
+        self._story.counts.update("failed reads" if one.rows is None else "reads" for one in reads)
+        in_parts = act.only_appends or move.kind == "repair"
+        for read in wrong_reads(reads, model.states, in_parts)[:1]:
+            what = "a view" if read.source else "the table"
+            states = [state[read.source] for state in model.states]
+            detail = f"{read.source}: read {read.rows}, and the states are {states}"
+            self._fault(f"a read of {what} beside {move.kind} is wrong", detail)
+
+    def _judge_rejections(self, move: Move, act: Act, had_history: bool) -> None:
+        """Each needs a cause. Only the choice to leave a view lets it stop."""
+        model, design = self._script.model, self._story.design
+        rejections, self._scope.rejections = self._scope.rejections, []
+        for error, allowed in rejections:
+            self._story.counts[allowed] += 1
+            is_of_design = re.search(r"_(frozen|priced)'|is too short|oldest rows", error)
+            if not (had_history or model.has_expired or is_of_design):
+                self._fault(f"{move.kind} is rejected without a cause", error)
+            if allowed == "VIEW_LEFT_STALE":
+                act.may.add("stopped view")
+            elif "is too short" not in error:
+                self._has_given_up_history = True
+                if "full refresh" in error and design.views:
+                    model.refresh_in_full()
 
     def _run(self, lines: list[str]) -> str:
         """Returns the error on one line, which is empty after a success."""
@@ -152,27 +201,29 @@ class Life:
             )
         for view in views:
             self._compare_view(view)
-        if (day := model.priced_day()) is not None:
+        if (day := model.priced_day()) is not None and not self._has_given_up_history:
             self._compare_rate(day)
         settled = Counter(self._rows(source))
-        if at_once != settled and source not in model.stopped:
+        if isinstance(at_once, str):
+            if source not in model.stopped and model.gap is None:
+                self._diverge("a read fails", at_once)
+        elif at_once != settled and source not in model.stopped:
             self._fault("a read misses the last step", _difference(settled, at_once))
         if model.gap is None and (left := self._scope.staging_tables()):
             self._fault("staging tables are left", ", ".join(left))
         self._compare_form(move, act, rows)
 
-    def _read_at_once(self, source: str, by_execute: bool) -> Counter[Row]:
-        query = self._query(source)
+    def _read_at_once(self, source: str, by_execute: bool) -> Counter[Row] | str:
+        """Returns the rows, or the error."""
         if by_execute:
-            line = f"found = {sql.execute(query)}.collect()"
+            line = f"found = {sql.execute(self._query(source))}.collect()"
         else:
-            in_spark = query.replace("ts::long", "unix_micros(ts)").replace(
-                "FROM ", "FROM questdb."
-            )
-            line = f"found = spark.sql({in_spark!r}).collect()"
-        if error := self._run([line]):
-            self._diverge("a read fails", error)
-        return Counter(map(tuple, self._scope.names["found"]))
+            line = f"found = spark.sql({self._spark_query(source)!r}).collect()"
+        return self._run([line]) or Counter(map(tuple, self._scope.names["found"]))
+
+    def _spark_query(self, view: str) -> str:
+        query = self._query(view).replace("ts::long", "unix_micros(ts)")
+        return query.replace("FROM ", "FROM questdb.")
 
     def _query(self, view: str) -> str:
         if view:
@@ -225,14 +276,9 @@ class Life:
             self._diverge("a view loses its history", f"{name} lacks {sorted(lost)}")
 
     def _compare_rate(self, day: int) -> None:
-        """A value of an expired joined row stays in the view, or in a copy that a warning has named."""
+        """A value of an expired joined row stays in the view, until the user gives it up."""
         view, where = f"{self._table}_priced", f"ts = '{sql.iso(day)}' AND rate = 1"
-
-        def is_kept() -> bool:
-            self._listen()
-            return any(self._server.sql(f"{name} WHERE {where}") for name in (view, *self._copies))
-
-        if not _within_patience(is_kept):
+        if not _within_patience(lambda: bool(self._server.sql(f"{view} WHERE {where}"))):
             self._diverge("a joined view loses its history", f"{view} has no row with {where}")
 
     def _compare_form(self, move: Move, act: Act, rows: list[Row]) -> None:
@@ -254,7 +300,6 @@ class Life:
     def _listen(self) -> None:
         for warning in self._inbox.take(self._table):
             self._heard.append(warning)
-            self._copies |= set(re.findall(r"saved in table '(\w+_priced\w+)'", warning))
             if name_of(warning) == "stopped view":
                 self._named |= set(re.findall(rf"[Vv]iew '{self._table}_([a-z]+)'", warning))
 

@@ -50,6 +50,13 @@ class LifeModel:
     """The valid rows of each micro-batch."""
     letters: list[Reading] = field(default_factory=list)
     """The rows in the dead-letter queue, once they are corrected."""
+    states: list[dict[str, Counter[Row] | None]] = field(default_factory=list)
+    """What a reader may have seen during this step, of the table ``""`` and of each view."""
+
+    def note_state(self) -> None:
+        """A table that lacks survivors must not be read."""
+        if not self.survivors_missing():
+            self.states.append({"": self.table()} | {v: self.view(v) for v in self.design.views})
 
     def write(self, new: Iterable[Reading] = (), removes: Condition = lambda row: False) -> None:
         """Removes rows, adds others, and applies the TTL."""
@@ -64,6 +71,7 @@ class LifeModel:
                 expired
             )
         self.rows = rows
+        self.note_state()
 
     def see_hours(self, found: Counter[Row]) -> None:
         """Takes the rows of the valid view, which show whether it was restarted before the last rows expired."""

@@ -55,8 +55,7 @@ class Design:
     has_index: bool
     has_parquet: bool
     stale_views: tuple[str, ...] = ()
-    """Views that cannot follow, so that writes must name them: ``joined`` has another base, and ``frozen`` has a
-    REFRESH LIMIT."""
+    """Views that by design do not follow: ``joined`` has another base, and ``frozen`` has a REFRESH LIMIT."""
     new_rate_day: int | None = None
     """If set, the view ``priced`` joins a table of rates, whose TTL removes the old ones when this day gets a rate."""
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import atexit
+import re
 import tempfile
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from integration.proofs.reruns.life_sql import SCHEMA
 from tests.harness import servers
@@ -19,6 +20,12 @@ from tests.harness.spark import Feed, session
 
 AT_ONCE = 16
 _DROP = 'ALTER TABLE "{}" DROP PARTITION'
+
+
+class Rejection(NamedTuple):
+    error: str
+    allowed: str
+    """The code with which the statement has then run."""
 
 
 class Restarts:
@@ -89,7 +96,8 @@ class Scope(ExitStack):
             self._spark.conf.set(f"spark.sql.catalog.{name}.addr", addr)
         # This limit also shortens the grace period, so a cancelled DELETE must not have it.
         self._spark.conf.set("spark.sql.catalog.impatient.reconnect_max_duration_millis", "2000")
-        self.names = {
+        self.rejections: list[Rejection] = []
+        self.names: dict[str, Any] = {
             **{"spark": self._spark, "addr": server.addr, "home": home},
             "feed": Feed(home / "feed", SCHEMA),
             "restart_server": restart,
@@ -97,7 +105,33 @@ class Scope(ExitStack):
             **{"answer_lost": self._answer_lost, "failing": _failing},
             "impatient": {"addr": relayed, "reconnect_max_duration_millis": "2000"},
             "drop_staging_tables": self._drop_staging,
+            "guarded": self._guarded,
         }
+
+    def _guarded(self, statement: Callable[[], object], choice: str) -> None:
+        log = f"SELECT count() FROM wal_transactions('{self._table}')"
+        # A statement first restores the rows of a dead write, even if it is then rejected.
+        before = None if self.staging_tables() else self._server.sql(log)
+        try:
+            statement()
+            return
+        except Exception as error:
+            offered = re.findall(r"allow=(VIEW_\w+)", str(error))
+            if not offered:
+                raise
+            rejection = Rejection(str(error), choice if choice in offered else offered[0])
+        assert before in (None, self._server.sql(log)), f"the table has changed: {rejection.error}"
+        self.rejections.append(rejection)
+        self._allow(rejection.allowed)
+        try:
+            statement()
+        finally:
+            self._allow("")
+
+    def _allow(self, code: str) -> None:
+        self.names["options"]["allow"] = code
+        for catalog in ("questdb", "relayed", "impatient"):
+            self._spark.conf.set(f"spark.sql.catalog.{catalog}.allow", code)
 
     @contextmanager
     def _after(self, statement: str, status: Callable[[], int | None]) -> Iterator[None]:

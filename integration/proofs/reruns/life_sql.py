@@ -62,6 +62,11 @@ def execute(statement: str) -> str:
     return f"execute(spark, {statement!r}, options)"
 
 
+def guarded(call: str, choice: str = "VIEW_LEFT_STALE") -> str:
+    """A call that a view may reject. It then runs again with this code in ``allow``, if the error offers it."""
+    return f"guarded(lambda: {call}, {choice!r})"
+
+
 def iso(time: int) -> str:
     return f"{utc(time):%Y-%m-%dT%H:%M:%S.%f}Z"
 

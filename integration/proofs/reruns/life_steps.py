@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import random
+import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
@@ -28,6 +29,8 @@ class Act:
     rewrites: bool = False
     """Whether it must refresh or name each view, as an overwrite or a DELETE that changes rows does."""
     replaces_table: bool = False
+    has_known_states: bool = True
+    """Whether the model has each state that a reader may see meanwhile."""
 
 
 class Script:
@@ -49,7 +52,7 @@ class Script:
     def set_up(self) -> Act:
         """Creates the table with four days of rows, and streams a first micro-batch."""
         design, table = self._design, self._table
-        self._execute(sql.create_table(design, table))
+        self._act.lines.append(sql.execute(sql.create_table(design, table)))
         for _ in range(
             2
         ):  # A second transaction puts rows with equal times out of the keys' order.
@@ -63,15 +66,13 @@ class Script:
         if design.new_rate_day is not None:
             statements = sql.create_priced_view(design, table, design.new_rate_day)
             self._act.lines += map(sql.execute, statements)
-            # The join cannot use a rate that is newer than all rows.
-            if design.new_rate_day <= FIRST_LIVE_DAY:
-                self._require("priced")
             self._allow("priced")
             if design.identity == "keys" and not design.has_ttl:
                 self._reload_priced_day()
         self._add_batch(has_invalid_row=True)
         self._run_stream()
         self._act.only_appends = False
+        self._allow_lasting_warnings()
         return self._act
 
     def _reload_priced_day(self) -> None:
@@ -94,7 +95,7 @@ class Script:
     def _allow_lasting_warnings(self) -> None:
         self._allow("stopped view", bool(self.model.stopped))
         self._allow("gap", self.model.gap is not None)
-        self._allow("short TTL", self._has_short_ttl())
+        self._allow("late row", self._has_short_ttl())
         self._act.may |= set(self._design.stale_views)
         self._allow("priced", self._design.new_rate_day is not None)
 
@@ -140,7 +141,7 @@ class Script:
         self._execute(f"ALTER TABLE {self._table} SET TTL {TTL_DAYS} DAYS")
         self._has_statement_since_batch = True
         self._require("late row")
-        self._allow("saved history")
+        self._act.has_known_states = False
 
     def _reloaded(self, gap: list[Reading]) -> list[Reading]:
         return [row for row in gap[::2] if row.ts >= self._design.midnight(FIRST_LIVE_DAY)]
@@ -157,11 +158,9 @@ class Script:
 
     def _appended(self, rows: list[Reading], is_atomic: bool = False) -> None:
         self.model.write(rows)
-        self._expect_warnings_of_append(rows, is_atomic)
+        self._expect_warnings_of_append(is_atomic)
 
-    def _expect_warnings_of_append(self, rows: list[Reading], is_atomic: bool = False) -> None:
-        self._require("short TTL", self._has_short_ttl())
-        self._act.must |= set(self._design.stale_views if rows else ())
+    def _expect_warnings_of_append(self, is_atomic: bool = False) -> None:
         if not is_atomic:  # An atomic append may restart the views itself.
             self._act.only_appends = True
             self._require("stopped view", bool(self.invalid_views))
@@ -204,7 +203,10 @@ class Script:
     def _run_stream(self, is_skipped: bool = False) -> None:
         self._act.lines.append("run_stream()")
         self._allow("omitted column", bool(self._added_columns))
-        (self._expect_warnings_of_append if is_skipped else self._appended)(self.model.batches[-1])
+        if is_skipped:
+            self._expect_warnings_of_append()
+        else:
+            self._appended(self.model.batches[-1])
 
     def _letters_step(self) -> None:
         self._act.lines.append("replay_letters()")
@@ -252,7 +254,12 @@ class Script:
         self._replace(rows, (lambda row: True) if way == "table" else removes)
 
     def _save_overwrite(self, query: str, options: str) -> None:
-        self._act.lines.append(f"save({query!r}, 'overwrite', allow_truncate='on'{options})")
+        self._guarded(f"save({query!r}, 'overwrite', allow_truncate='on'{options})")
+
+    def _guarded(self, call: str) -> None:
+        """Adds the last line of a step, for which the user makes either choice."""
+        choice = self._draw.choice(["VIEW_HISTORY_LOST", "VIEW_LEFT_STALE"])
+        self._act.lines.append(sql.guarded(call, choice))
 
     def _delete_step(self) -> None:
         time, key = self._draw.choice(self._design.times(range(6))), self._draw.choice("abcd")
@@ -266,9 +273,8 @@ class Script:
             (before, lambda row: row.ts < time),
         ]
         condition, removes = self._draw.choice(choices)
-        self._allow("saved history", condition == before and bool(self._design.views))
         self._recover()
-        self._act.lines.append(self._delete("questdb", condition))
+        self._guarded(self._delete("questdb", condition))
         self._replace([], removes)
 
     def _delete(self, catalog: str, condition: str) -> str:
@@ -290,11 +296,11 @@ class Script:
         save = f"save({query!r}, 'overwrite', replaceWhere={condition!r}, allow_truncate='on'"
         self._act.lines += [
             "with failing('may lack rows'), cut_off():",
-            f"    {save}, **impatient)",
+            "    " + sql.guarded(f"{save}, **impatient)"),
         ]
         self._insert(self._new_rows(1, [first]))
         self._recover_by_delete()
-        self._act.lines.append(f"{save})")
+        self._act.lines.append(sql.guarded(f"{save})"))
         self._replace(rows, removes)
         self._require("gap")
         self._allow("stopped view", bool(self._design.views))
@@ -329,7 +335,7 @@ class Script:
         condition, removes = self._with_key(key, *self._in_partition(time))
         act, way = self._act, self._draw.choice(["cut_off", "cut_off", "cancelled"])
         catalog = "relayed" if way == "cancelled" else "impatient"
-        act.lines += [f"with {way}():", "    " + self._delete(catalog, condition)]
+        act.lines += [f"with {way}():", "    " + sql.guarded(self._delete(catalog, condition))]
         act.interrupted = self._has_statement_since_batch = True
         if way == "cancelled":
             act.error = "(?i)cancel|interrupt"
@@ -395,7 +401,7 @@ class Script:
         """Runs a MERGE or an UPDATE, whose rows are known once the gaps are closed. Some lose their answer."""
 
         def through(catalog: str) -> str:
-            return f"spark.sql({statement.format(f'{catalog}.{self._table}')!r})"
+            return sql.guarded(f"spark.sql({statement.format(f'{catalog}.{self._table}')!r})")
 
         if self._design.identity == "nothing":
             self._act.lines.append(through("questdb"))
@@ -420,14 +426,11 @@ class Script:
     def _replace(self, rows: list[Reading], removes: Condition) -> None:
         self._act.rewrites = bool(rows) or any(map(removes, self.model.rows))
         self._has_statement_since_batch |= self._act.rewrites
-        self._require("joined", self._act.rewrites and "joined" in self._design.stale_views)
         self.model.write(rows, removes)
         self._allow_warnings_of_rewrite()
 
     def _allow_warnings_of_rewrite(self) -> None:
         self._allow("order", self._design.identity != "nothing")
-        self._allow("stopped view", self.model.has_expired)
-        self._allow("saved history", self.model.has_expired)
 
     def _recover(self) -> None:
         """A staged write first restores the survivors. Where the manual says that it cannot, the user does."""
@@ -485,10 +488,9 @@ class Script:
         self.model.write(removes=lambda row: row.ts // DAY == day)
 
     def _change(self, statement: str) -> None:
-        self._execute(statement)
+        self._guarded(sql.execute(statement))
         self._require("gap", bool(self.model.survivors_missing()))
         self._has_statement_since_batch = True
-        self._allow("stopped view", bool(self._design.views))
 
     def _convert(self) -> None:
         newest = max((row.ts for row in self.model.rows), default=0)
@@ -516,18 +518,19 @@ class Script:
             self._has_widened = True
         else:
             change = f"DROP COLUMN {columns.pop()}"
-        self._act.lines.append(f"spark.sql('ALTER TABLE questdb.{self._table} {change}')")
+        self._guarded(f"spark.sql('ALTER TABLE questdb.{self._table} {change}')")
         self._has_altered_in_gap = True
-        self._allow("stopped view", way != "add" and bool(self._design.views))
 
     def _restart_step(self) -> None:
         self._act.lines.append("restart_server()")
+        self._act.has_known_states = False  # The reader would only wait, as long as all other lives run.
         self._has_statement_since_batch = True  # The connector can then rule none out.
 
     # Rows and conditions
 
     def _execute(self, statement: str) -> None:
-        self._act.lines.append(sql.execute(statement))
+        call = sql.execute(statement)
+        self._act.lines.append(sql.guarded(call) if re.search("SET TTL|CREATE", statement) else call)
 
     def _insert(self, rows: list[Reading]) -> None:
         self._execute(sql.insert(self._design, self._table, rows))

@@ -9,14 +9,11 @@ from typing import Any
 
 _ANY = r"\w+"
 WARNINGS = (
-    ("joined", "VIEW_JOIN_NOT_REFRESHED", r"view '\w+_joined'"),
     ("frozen", _ANY, r"view '\w+_frozen'"),
     ("priced", _ANY, r"[Vv]iew '\w+_priced'"),
     ("stopped view", "VIEW_INVALID", ""),
     ("stopped view", "CHANGES_PENDING", r"^Materialized view '"),
     ("stopped view", "VIEW_NOT_CHECKED", r"^Materialized views of table"),
-    ("short TTL", "VIEW_TTL_TOO_SHORT", ""),
-    ("saved history", "VIEW_ROWS_SAVED", r"saved in table"),
     ("late row", "VIEW_ROWS_LOST", r"buckets that begin from"),
     ("gap", "OVERWRITE_UNFINISHED", r"may lack rows"),
     ("gap", "OVERWRITE_RECOVERED", r"without rows"),

@@ -138,24 +138,21 @@ class Live:
             )
         elif kind == "full":
             statement = Statement("full", "overwrite", statement.rows, [(first, 2**63)])
-        counts = self._run(table, statement)
-        table.rows = statement.applied(table.rows, True)
+        error = self._spark.run(ZONE, self._server.addr, name, statement)
+        is_rejected = "VIEW_HISTORY_LOST" in error
+        counts = Counter(statements=1, refused_without_conflict=int(bool(error) and not is_rejected))
+        counts["views_left_needlessly"] += is_rejected and (first == START or kind == "same keys")
+        if not error:
+            table.rows = statement.applied(table.rows, True)
         for view, old in before.items():
             now = table.shown(view)
-            kept = now
-            if kind == "retention" and self._server.count(f"{view}_saved_history"):
-                kept = now | table.shown(f"{view}_saved_history")
             counts["view_rows_lost"] += sum(
-                kept.get(bucket) != total
+                now.get(bucket) != total
                 for bucket, total in old.items()
-                if kind == "retention" or not statement.removes((bucket,))
+                if is_rejected or not statement.removes((bucket,))
             )
-            if {at: total for at, total in now.items() if at >= first} != table.sums(view):
-                warned = bool(
-                    re.search(f"Materialized view '{view}' (may|is invalid)", self._spark.log())
-                )
-                counts["views_wrong_unwarned"] += not warned
-                counts["views_left_needlessly"] += first == START or kind == "same keys"
+            current = {at: total for at, total in now.items() if at >= first}
+            counts["views_wrong_unwarned"] += current != table.sums(view)
             counts["views"] += 1
         return self._ended(table, statement, counts)
 

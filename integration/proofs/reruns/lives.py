@@ -19,6 +19,7 @@ from typing import Any
 
 from integration.proofs.reruns.life import Life, Story
 from integration.proofs.reruns.life_plan import KINDS, Design, Move, pairs_missed
+from integration.proofs.reruns.life_reader import Reader
 from integration.proofs.reruns.life_scope import Restarts, Scope
 from integration.proofs.reruns.life_warnings import Inbox
 from questdb_sf.spark import on_event
@@ -37,7 +38,9 @@ Runner = Callable[[Iterable[Plan]], Iterator[Story]]
 class Lives:
     """Any number of lives on one server, in one Spark application."""
 
-    def __init__(self, spark: Any, server: ServerProcess, work: Path) -> None:
+    def __init__(self, spark: Any, server: ServerProcess, work: Path, reads: bool = False) -> None:
+        """With ``reads``, a reader runs beside each step."""
+        self._reads = reads
         self._spark, self._server, self._work = spark, server, work
         self._numbers, self._stopped = itertools.count(), threading.Event()
         self.inbox, self.restarts = Inbox(), Restarts(server)
@@ -58,7 +61,8 @@ class Lives:
     def _live(self, plan: Plan) -> Story:
         table, story = f"life{next(self._numbers):05}", Story(*plan)
         with Scope(self._spark, self._server, self.restarts, self._work / table, table) as scope:
-            Life(self._server, scope, self.inbox, table, story).live(self._stopped.is_set)
+            reader = scope.enter_context(Reader(scope.names["spark"])) if self._reads else None
+            Life(self._server, scope, self.inbox, table, story, reader).live(self._stopped.is_set)
             self._drop(table)
         return story
 
@@ -120,6 +124,7 @@ def figures(lives: Lives, stories: list[Story]) -> dict[str, Any]:
         "life_steps": sum(len(story.kinds) for story in stories),
         "life_restarts": lives.restarts.count,
         "life_warnings": dict(sum((story.warnings for story in stories), Counter[str]())),
+        "life_counts": dict(sum((story.counts for story in stories), Counter[str]())),
         "warnings_of_no_life": lives.inbox.take(""),
         "step_pairs_share": round(1 - len(missed) / len(KINDS) ** 2, 3),
         "step_pairs_missed": missed,

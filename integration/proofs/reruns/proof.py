@@ -28,8 +28,9 @@ For ``compared_statements``, seeded overwrites and deletes with any condition mu
 operation on a DataFrame.
 
 Each of the ``lives`` takes one table through thirty steps of any kind. After each step, the table and its views must
-equal the model, or a message must have named the difference, and no warning may lack a cause. A wrong life is shrunk,
-and printed as a program. To try another release from 0.11 on, unpack its wheel into a directory on ``PYTHONPATH``.
+equal the model. A step that a view cannot follow must be rejected without a change, and then runs with ``allow``. A
+reader beside each step must get a state of the model, or fail. No warning may lack a cause. A wrong life is shrunk, and
+printed as a program. To try another release from 0.11 on, unpack its wheel into a directory on ``PYTHONPATH``.
 
 Last, a reader polls a day of ten million rows while each path replaces it.
 """
@@ -51,7 +52,7 @@ from typing import Any
 from integration.proofs.reruns.application import Application
 from integration.proofs.reruns.fault_sweep import DEPTHS, LOGS_TIMES, Selection, sweep
 from integration.proofs.reruns.generator import Generator
-from integration.proofs.reruns.life_plan import life_of
+from integration.proofs.reruns.life_plan import STEPS, life_of
 from integration.proofs.reruns.live import Live
 from integration.proofs.reruns.lives import LAGGING_SERVER, Lives, figures, report
 from integration.proofs.reruns.operator_runs import operate, selected
@@ -244,9 +245,9 @@ def lived(work: Path, options: argparse.Namespace) -> dict[str, Any]:
     with servers.new_server(work / "root", environment=environment) as server:
         spark = session("lives", work, cores=8, settings=settings)
         try:
-            lives, stories, began = Lives(spark, server, work), {}, time.monotonic()
+            lives, stories, began = Lives(spark, server, work, reads=True), {}, time.monotonic()
             with lives.running() as run:
-                told = run(life_of(options.seed, number) for number in numbers)
+                told = run(life_of(options.seed, number, options.life_steps) for number in numbers)
                 for number, story in zip(numbers, told, strict=True):
                     stories[number] = story
                     faults = ", ".join(sorted({fault.kind for fault in story.faults}))
@@ -309,6 +310,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--only-operator", action="store_true", help="run only the operator")
     parser.add_argument("--lives", type=int, default=LIVES)
+    parser.add_argument("--life-steps", type=int, default=STEPS, help="the length of a life")
     parser.add_argument("--life", type=int, nargs="+", help="run only these lives of the seed")
     parser.add_argument(
         "--life-shrinks", type=int, default=1, help="how many kinds of faults to shrink"

@@ -40,7 +40,10 @@ class ViewKinds:
         return [*views, *(partial(self.minutes, next(self._names), kind) for kind in kinds)]
 
     def _run(self, addr: str, table: str, statement: Statement) -> Counter[str]:
-        if error := self._spark.run(ZONE, addr, table, statement):
+        error = self._spark.run(ZONE, addr, table, statement)
+        if "VIEW_HISTORY_LOST" in error:
+            return Counter(statements=1, rejected_for_views=1)
+        if error:
             print(f"{table}: {error}")
         return Counter(statements=1, refused_without_conflict=bool(error))
 
@@ -78,7 +81,9 @@ class ViewKinds:
         relay = Imitation(self._server, "10.4.0", valid_views)
         with relay if newer else nullcontext():
             counts = self._run(relay.addr if newer else self._server.addr, name, statement)
-        table.rows = statement.applied(table.rows, True)
+        is_rejected = bool(counts["rejected_for_views"])
+        if not is_rejected:
+            table.rows = statement.applied(table.rows, True)
 
         now, rate = table.shown(view), 2 if kind == "joined" else 1
         # A refresh of other times applies the new rate there too, which loses no history.
@@ -89,9 +94,12 @@ class ViewKinds:
         )
         in_place = change == "same keys" or (newer and change == "fewer rows")
         wanted = {at: rate * n for at, n in table.sums(view).items() if statement.removes((at,))}
-        if {at: total for at, total in now.items() if statement.removes((at,))} != wanted:
-            counts["views_wrong_unwarned"] += f"Materialized view '{view}'" not in self._spark.log()
+        if is_rejected:
+            counts["view_rows_lost"] += now != before
             counts["views_left_needlessly"] += kind != "limited" and (in_place or not ttl)
+        elif kind != "limited":  # Its limit declares that it ignores an upsert of these times.
+            found = {at: total for at, total in now.items() if statement.removes((at,))}
+            counts["views_wrong_unwarned"] += found != wanted
         if in_place:
             counts["views_rebuilt_needlessly"] += any(" FULL" in one for one in relay.statements)
         counts.update(views=1, views_like_10_4=int(newer))

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from integration.proofs.reruns.life import Fault, Story
 from integration.proofs.reruns.life_plan import KINDS, Design, Move, life_of, pairs_missed
+from integration.proofs.reruns.life_reader import Read, wrong_reads
 from integration.proofs.reruns.life_steps import Script
 from integration.proofs.reruns.lives import Lives, shrunk
 
@@ -45,6 +48,14 @@ def test_a_life_shrinks_to_the_steps_that_its_fault_needs():
 
     [story] = run([(design, moves)])
     assert shrunk(run, story, "wrong").moves == needed
+
+
+def test_a_read_between_two_states_is_wrong_unless_the_step_appends():
+    states = [{"": Counter("ab")}, {"": Counter("abcd")}]
+    failed, after, between, short = (Read("", rows and Counter(rows)) for rows in (None, "abcd", "abc", "a"))
+    reads = [failed, after, between, short]
+    assert wrong_reads(reads, states, in_parts=False) == [between, short]
+    assert wrong_reads(reads, states, in_parts=True) == [short]
 
 
 def test_the_pairs_that_never_followed_each_other_are_listed():

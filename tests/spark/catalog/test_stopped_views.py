@@ -1,4 +1,4 @@
-"""After any statement, each materialized view equals its query, if need be by the advice of a warning."""
+"""A statement leaves each materialized view right, or is rejected until the user chooses what the view loses."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ pytestmark = pytest.mark.spark
 
 RECREATE = "CREATE TABLE {t} (ts TIMESTAMP, v INT) TIMESTAMP(ts) PARTITION BY DAY WAL"
 LIMIT = "ALTER MATERIALIZED VIEW {t}_v SET REFRESH LIMIT 50 YEARS; "
+CHOICES = ("VIEW_HISTORY_LOST", "VIEW_LEFT_STALE")
 HARMLESS = [
     "INSERT INTO {t} (ts, v) VALUES ('2026-01-05', 1)",
     "ALTER TABLE {t} ADD COLUMN more LONG",
@@ -28,7 +29,13 @@ HARMLESS_FROM_10_4 = [
     "ALTER TABLE {t} ALTER COLUMN note TYPE STRING",
     "ALTER TABLE {catalog}.{t} DROP COLUMN note",
 ]
+ONLY_NAMED = [
+    "DROP TABLE {t}; " + RECREATE,
+    "REFRESH MATERIALIZED VIEW {t}_v FULL",
+    "DROP TABLE {catalog}.{t}; " + RECREATE,
+]
 STATEMENTS = [
+    *ONLY_NAMED,
     *HARMLESS,
     *HARMLESS_FROM_10_4,
     "TRUNCATE TABLE {t}",
@@ -38,18 +45,15 @@ STATEMENTS = [
     "ALTER TABLE {t} ALTER COLUMN v TYPE DOUBLE",
     "ALTER TABLE {t} RENAME COLUMN v TO w; ALTER TABLE {t} RENAME COLUMN w TO v",
     "RENAME TABLE {t} TO {t}_old; " + RECREATE,
-    "DROP TABLE {t}; " + RECREATE,
-    "REFRESH MATERIALIZED VIEW {t}_v FULL",
     LIMIT + "TRUNCATE TABLE {catalog}.{t}",
     "ALTER TABLE {catalog}.{t} ALTER COLUMN v TYPE DOUBLE",
     "ALTER TABLE {catalog}.{t} RENAME TO {t}_old; " + RECREATE,
-    "DROP TABLE {catalog}.{t}; " + RECREATE,
     "DELETE FROM {catalog}.{t} WHERE ts >= '2026-01-04 00:00:00Z' AND ts < '2026-01-05 00:00:00Z'",
 ]
 
 
 @pytest.mark.parametrize("release", [None, "10.4"])
-def test_each_view_follows_or_is_named(spark, server, table, spark_log, release):
+def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
     def has_first_day(name):
         return bool(db.sql(f"SELECT 1 FROM {name} WHERE ts = '2026-01-01'"))
 
@@ -70,6 +74,27 @@ def test_each_view_follows_or_is_named(spark, server, table, spark_log, release)
             for step in (f"DROP MATERIALIZED VIEW {view}", definition, f"SELECT * FROM {views[1]}"):
                 execute(spark, step, addr=db.addr)
 
+    def run(statement, name, allow):
+        text = statement.format(t=name, catalog=table + allow)
+        if "{catalog}" in statement:
+            spark.sql(text)
+        else:
+            execute(spark, text, {"addr": db.addr, "allow": allow})
+
+    def run_or_allow(statement, name, choice):
+        """Returns the code that the statement has needed, if any."""
+        log = f"SELECT count() FROM wal_transactions('{name}')"
+        before = None if statement == RECREATE else db.sql(log)
+        try:
+            run(statement, name, "")
+        except Exception as error:
+            assert re.search("VIEW_HISTORY_LOST|VIEW_LEFT_STALE", str(error)), error
+            assert db.sql(log) == before, statement
+            allow = choice if f"allow={choice}" in str(error) else "VIEW_LEFT_STALE"
+            run(statement, name, allow)
+            return allow
+        return ""
+
     def trial(numbered):
         name, statements = f"{table}_{numbered[0]}x", numbered[1]
         views = [f"{name}_v", f"{name}_w"]
@@ -84,13 +109,18 @@ def test_each_view_follows_or_is_named(spark, server, table, spark_log, release)
         db.sql(f"ALTER TABLE {name} SET TTL 3 DAYS")  # The first day becomes history.
         db.await_applied(name)
 
-        for statement in statements.split("; "):
-            text = statement.format(t=name, catalog=table)
-            spark.sql(text) if "{catalog}" in statement else execute(spark, text, addr=db.addr)
+        choice = CHOICES[numbered[0] % 2]
+        needed = {run_or_allow(statement, name, choice) for statement in statements.split("; ")}
+        is_harmless = statements in HARMLESS or (release and statements in HARMLESS_FROM_10_4)
+        assert (needed == {""}) == bool(is_harmless or statements in ONLY_NAMED), statements
+        if is_harmless or needed <= {"", "VIEW_HISTORY_LOST"} and statements not in ONLY_NAMED:
+            assert not re.findall(rf"WARN.*{name}.*", spark_log()), statements
         for view in views:
             follow_advice(view, views)
-            is_erased_on_purpose = statements.startswith("REFRESH") and view == views[0]
-            assert has_first_day(view) or has_copy(view) or is_erased_on_purpose, statements
+            is_given_up = "VIEW_HISTORY_LOST" in needed or (
+                statements.startswith("REFRESH") and view == views[0]
+            )
+            assert has_first_day(view) or has_copy(view) or is_given_up, statements
         if "DOUBLE" in statements:  # The upper view's types change only with the lower view's.
             assert f'VIEW "{views[1]}" FULL' not in spark_log(), statements
         value = 1.5 if "DOUBLE" in statements else 1
@@ -101,14 +131,15 @@ def test_each_view_follows_or_is_named(spark, server, table, spark_log, release)
             f"the views equal their table after {statements}",
             lambda: db.sql(sums(views[0])) == db.sql(sums(views[1])) == db.sql(sums(name)),
         )
-        if statements in HARMLESS or (release and statements in HARMLESS_FROM_10_4):
-            assert not re.findall(rf"WARN.*{name}.*", spark_log()), statements
 
     db = QuestDb()
     with Release(server, release) if release else nullcontext(server) as front:
         db.port = front.port
-        spark.conf.set(f"spark.sql.catalog.{table}", "org.questdbsf.spark.QuestDbCatalog")
-        spark.conf.set(f"spark.sql.catalog.{table}.addr", db.addr)
+        for allow in ("", *CHOICES):
+            catalog = f"spark.sql.catalog.{table}{allow}"
+            spark.conf.set(catalog, "org.questdbsf.spark.QuestDbCatalog")
+            spark.conf.set(f"{catalog}.addr", db.addr)
+            spark.conf.set(f"{catalog}.allow", allow)
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(trial, enumerate(STATEMENTS)))
         for kind, letter in (("MATERIALIZED VIEW", "M"), ("TABLE", "T")):

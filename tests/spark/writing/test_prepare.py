@@ -9,7 +9,6 @@ import pytest
 from questdb_sf.errors import QuestDBSfError
 from questdb_sf.spark import on_event, prepare
 from tests.harness.waiting import eventually
-from tests.harness.warning_codes import heard
 
 pytestmark = pytest.mark.spark
 
@@ -52,16 +51,16 @@ def test_it_gives_the_writes_table_and_creates_views_once(spark, server, table):
         )
         before = sorted(server.sql(listing))
         assert [name for name, _ in before] == sorted(views)
-        prepare(rows, given | {"table": table}, {days: views[days].replace("'x'", "'X'")})
-        eventually("the warning", lambda: heard(warnings, "VIEW_QUERY_DIFFERS"))
-    (of_view,) = [one for one in warnings if "VIEW" in one.warning_code or "view" in one.message]
-    assert f"view '{days}'" in of_view.message
+        with pytest.raises(QuestDBSfError, match=f"TABLE_MISMATCH.*view '{days}'.*another query"):
+            prepare(rows, given | {"table": table}, {days: views[days].replace("'x'", "'X'")})
+    assert [one for one in warnings if "VIEW" in one.warning_code or "view" in one.message] == []
     assert sorted(server.sql(listing)) == before
     assert server.count(table) == 0
 
     for code, more, wrong in (
         ("TABLE_MISSING", {"table": f"{table}_no"}, {}),
         ("TABLE_MISMATCH", {"table": table}, {own: views[days]}),
+        ("VIEW_HISTORY_LOST", {"table": table}, {f"{table}_no": views[days].replace("1d", "99y")}),
         ("QUERY_FAILED", {"table": table}, {f"{table}_no": f"SELECT nothing FROM {table}"}),
         ("CONFIG_INVALID_VALUE", {"table": table}, {days: f"SELECT 1; DROP TABLE {table}"}),
         ("CONFIG_CONFLICT", {"table_column": "k"}, {}),

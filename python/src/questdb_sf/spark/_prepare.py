@@ -23,7 +23,7 @@ def prepare(
     """Creates the table as the write would, adds its new columns, and creates the missing materialized views.
 
     It writes no rows, and is idempotent, also when two jobs start together. If an existing view has another query, it
-    warns and leaves the view unchanged. It first waits for the server as long as the write would, which
+    fails and leaves the view unchanged. It first waits for the server as long as the write would, which
     ``reconnect_max_duration_millis`` sets. It needs the driver's process, so it does not work through Spark Connect.
 
     Example::

@@ -1,6 +1,6 @@
 package org.questdbsf.statement;
 
-import static org.questdbsf.net.sql.Sql.identifier;
+import static org.questdbsf.metadata.Sql.identifier;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -223,7 +223,7 @@ final class ReadTrials {
     RowFilter filter = new RowFilter(sql, sql, Set.of("k", "v"));
     StagedJob.replacing(box, table, new Replaced.Matching(TimeRanges.all(), filter))
         .prepared()
-        .delete(false);
+        .delete();
     box.expect("the table after the delete", table, Tick.both(List.of(kept), newer));
   }
 }

@@ -63,7 +63,7 @@ final class RewriteTrials {
     RowFilter filter = new RowFilter(sql, sql, Set.of(PlainColumn.VALUE.name()));
     StagedJob.replacing(box, table, new Replaced.Matching(TimeRanges.all(), filter))
         .prepared()
-        .delete(false);
+        .delete();
     box.expect("the table after the delete", table, survivors);
 
     List<PlainColumn> columns = edges.stream().map(EdgeColumn::column).toList();
@@ -102,7 +102,7 @@ final class RewriteTrials {
         new RowFilter(stored.sql(), column + " = " + value, Set.of(column), stored.forTable());
     StagedJob.replacing(box, table, new Replaced.Matching(TimeRanges.all(), filter))
         .prepared()
-        .delete(false);
+        .delete();
   }
 
   private static EdgeColumn nulls(PlainColumn column) {
