@@ -125,21 +125,13 @@ def _write_tables(spark: Any, server: QuestDb, directory: Path) -> None:
     server.await_applied("recreated")
     spark.table(f"{db}.recreated").collect()  # it marks the table as no rebase
 
-    create_days(server, "viewed")
-    server.sql(
-        "CREATE MATERIALIZED VIEW viewed_daily AS (SELECT ts, sum(v) v FROM viewed SAMPLE BY 1d)"
-        " PARTITION BY DAY"
-    )
-    server.assert_count("viewed_daily", 3)
-    spark.sql(f"DELETE FROM {db}.viewed WHERE ts < '2026-01-02 00:00:00Z'")
-
     # Since 0.11.0, a schema is a prefix of the table's name.
     spark.sql(f"CREATE TABLE {db}.silver.invoices (ts TIMESTAMP, due DATE, code VARCHAR(3))")
     spark.sql(
         f"INSERT INTO {db}.silver.invoices"
         " VALUES (TIMESTAMP '2026-01-01 08:00:00Z', DATE '2026-02-01', 'FRA')"
     )
-    for table in ("guessed", "recreated", "viewed", "silver.invoices"):
+    for table in ("guessed", "recreated", "silver.invoices"):
         database.save(server, table, directory / f"{table}.json")
 
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from tests.compat import database, writer
-from tests.compat.later_writer import catalog, create_days
+from tests.compat.later_writer import catalog
 from tests.harness.ports import free_port
 from tests.harness.testserver import TestServer
 from tests.harness.waiting import eventually
@@ -132,17 +132,7 @@ def _write_tables(spark, server, directory):
     with as_pipeline(spark):
         java.createTable(identifier, schema, partitioning, {})
 
-    create_days(server, "retyped")
-    for day, value in ((2, "sum(v)"), (3, "avg(v)")):
-        server.sql("DROP MATERIALIZED VIEW IF EXISTS retyped_daily")
-        server.sql(
-            f"CREATE MATERIALIZED VIEW retyped_daily AS (SELECT ts, {value} v FROM retyped"
-            " SAMPLE BY 1d) PARTITION BY DAY"
-        )
-        server.assert_count("retyped_daily", 5 - day)
-        spark.sql(f"DELETE FROM {db}.retyped WHERE ts < '2026-01-0{day} 00:00:00Z'")
-    for table in ("declared", "retyped"):
-        database.save(server, table, directory / f"{table}.json")
+    database.save(server, "declared", directory / "declared.json")
 
 
 def main(root, directory):

@@ -120,7 +120,7 @@ FAULTS = {
         "ttl",
         Alteration(restated("TTL 2", "TTL 1").statement, answered("/1/DAY/", "/2/DAY/").answer),
     ),
-    "a view is not refreshed": ("materialized-views", ignored("^REFRESH MATERIALIZED VIEW")),
+    "a view is not refreshed": ("materialized-views", restated("^REFRESH MATERIALIZED", "REFRESH")),
     "a checksum misses changes": ("conflicts", restated(r'cast\(s."v" AS varchar\)', "'v'")),
     "the log's times are nanoseconds": (
         "audit",

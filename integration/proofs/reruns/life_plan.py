@@ -19,7 +19,7 @@ from integration.proofs.reruns.model import HOUR, UNITS
 
 DAY = UNITS["DAY"]
 TTL_DAYS = FIRST_LIVE_DAY = 3
-STEPS = 30
+LIFE_STEPS = 30
 KINDS = {
     **{"append": 3, "stream": 2, "replay": 2, "overwrite": 3, "delete": 3, "write back": 2},
     **{"execute": 3, "alter": 2, "letters": 1, "repair": 1, "interrupt": 1, "restart": 1},
@@ -85,7 +85,7 @@ class Move(NamedTuple):
     """The newest day that it may write to."""
 
 
-def life_of(seed: int, number: int, steps: int = STEPS) -> tuple[Design, list[Move]]:
+def life_of(seed: int, number: int, steps: int = LIFE_STEPS) -> tuple[Design, list[Move]]:
     draw = random.Random(f"life {seed} {number}")
     design = Design(
         identity=("keys", "ids", "nothing")[number % 3],

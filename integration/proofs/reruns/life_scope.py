@@ -114,12 +114,13 @@ class Scope(ExitStack):
         before = None if self.staging_tables() else self._server.sql(log)
         try:
             statement()
-            return
         except Exception as error:
             offered = re.findall(r"allow=(VIEW_\w+)", str(error))
             if not offered:
                 raise
             rejection = Rejection(str(error), choice if choice in offered else offered[0])
+        else:
+            return
         assert before in (None, self._server.sql(log)), f"the table has changed: {rejection.error}"
         self.rejections.append(rejection)
         self._allow(rejection.allowed)

@@ -523,14 +523,18 @@ class Script:
 
     def _restart_step(self) -> None:
         self._act.lines.append("restart_server()")
-        self._act.has_known_states = False  # The reader would only wait, as long as all other lives run.
+        self._act.has_known_states = (
+            False  # The reader would only wait, as long as all other lives run.
+        )
         self._has_statement_since_batch = True  # The connector can then rule none out.
 
     # Rows and conditions
 
     def _execute(self, statement: str) -> None:
         call = sql.execute(statement)
-        self._act.lines.append(sql.guarded(call) if re.search("SET TTL|CREATE", statement) else call)
+        self._act.lines.append(
+            sql.guarded(call) if re.search("SET TTL|CREATE", statement) else call
+        )
 
     def _insert(self, rows: list[Reading]) -> None:
         self._execute(sql.insert(self._design, self._table, rows))

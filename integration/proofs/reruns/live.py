@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 import random
-import re
 import threading
 import time
 from collections import Counter
@@ -140,7 +139,9 @@ class Live:
             statement = Statement("full", "overwrite", statement.rows, [(first, 2**63)])
         error = self._spark.run(ZONE, self._server.addr, name, statement)
         is_rejected = "VIEW_HISTORY_LOST" in error
-        counts = Counter(statements=1, refused_without_conflict=int(bool(error) and not is_rejected))
+        counts = Counter(
+            statements=1, refused_without_conflict=int(bool(error) and not is_rejected)
+        )
         counts["views_left_needlessly"] += is_rejected and (first == START or kind == "same keys")
         if not error:
             table.rows = statement.applied(table.rows, True)

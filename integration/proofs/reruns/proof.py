@@ -52,7 +52,7 @@ from typing import Any
 from integration.proofs.reruns.application import Application
 from integration.proofs.reruns.fault_sweep import DEPTHS, LOGS_TIMES, Selection, sweep
 from integration.proofs.reruns.generator import Generator
-from integration.proofs.reruns.life_plan import STEPS, life_of
+from integration.proofs.reruns.life_plan import LIFE_STEPS, life_of
 from integration.proofs.reruns.live import Live
 from integration.proofs.reruns.lives import LAGGING_SERVER, Lives, figures, report
 from integration.proofs.reruns.operator_runs import operate, selected
@@ -310,7 +310,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--only-operator", action="store_true", help="run only the operator")
     parser.add_argument("--lives", type=int, default=LIVES)
-    parser.add_argument("--life-steps", type=int, default=STEPS, help="the length of a life")
+    parser.add_argument("--life-steps", type=int, default=LIFE_STEPS, help="the length of a life")
     parser.add_argument("--life", type=int, nargs="+", help="run only these lives of the seed")
     parser.add_argument(
         "--life-shrinks", type=int, default=1, help="how many kinds of faults to shrink"

@@ -19,7 +19,7 @@ from tests.harness.server import REPOSITORY
 
 EXCEPTIONS: dict[str, str] = {
     "sink save_view_history: removed": "remove the option `save_view_history`",
-    "sink atomic: lacks default=off": "with its duplicates, set `atomic=off`"
+    "sink atomic: lacks default=off": "with its duplicates, set `atomic=off`",
 }
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 

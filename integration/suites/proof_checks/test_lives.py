@@ -52,7 +52,9 @@ def test_a_life_shrinks_to_the_steps_that_its_fault_needs():
 
 def test_a_read_between_two_states_is_wrong_unless_the_step_appends():
     states = [{"": Counter("ab")}, {"": Counter("abcd")}]
-    failed, after, between, short = (Read("", rows and Counter(rows)) for rows in (None, "abcd", "abc", "a"))
+    failed, after, between, short = (
+        Read("", rows and Counter(rows)) for rows in (None, "abcd", "abc", "a")
+    )
     reads = [failed, after, between, short]
     assert wrong_reads(reads, states, in_parts=False) == [between, short]
     assert wrong_reads(reads, states, in_parts=True) == [short]

@@ -113,7 +113,7 @@ def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
         needed = {run_or_allow(statement, name, choice) for statement in statements.split("; ")}
         is_harmless = statements in HARMLESS or (release and statements in HARMLESS_FROM_10_4)
         assert (needed == {""}) == bool(is_harmless or statements in ONLY_NAMED), statements
-        if is_harmless or needed <= {"", "VIEW_HISTORY_LOST"} and statements not in ONLY_NAMED:
+        if is_harmless or (needed <= {"", "VIEW_HISTORY_LOST"} and statements not in ONLY_NAMED):
             assert not re.findall(rf"WARN.*{name}.*", spark_log()), statements
         for view in views:
             follow_advice(view, views)

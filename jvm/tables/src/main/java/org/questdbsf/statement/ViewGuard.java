@@ -42,9 +42,9 @@ import org.questdbsf.views.ViewList;
  * statement to {@link Views}, which applies the same rule as to an overwrite.
  */
 public final class ViewGuard {
-  private static final Pattern TTL = Pattern.compile("set ttl (\\d{1,9}) ?([hdwmy])[a-z]*");
+  private static final Pattern TTL = Pattern.compile("set\\sttl (\\d{1,9}) ?([hdwmy])[a-z]*");
   private static final Pattern COLUMN_CHANGE =
-      Pattern.compile("(drop|rename) column .*|alter column \\S+( \\S+)*? type .*");
+      Pattern.compile("(drop|rename) column .*|alter column .* type .*");
   private static final Pattern TYPE = Pattern.compile(".* type (\\w+(?: \\( [^)]* \\))?).*");
   private static final Map<String, ChronoUnit> UNITS =
       Map.of(
@@ -130,9 +130,9 @@ public final class ViewGuard {
       throw Allowed.rejection(
           ErrorCode.VIEW_LEFT_STALE,
           ("materialized view '%s' was not created, because its buckets begin at midnight in %s,"
-                  + " where clocks go back at midnight. QuestDB may never finish its refresh at that"
-                  + " change, and then refreshes no other view. Use hourly buckets in UTC instead,"
-                  + " and sum those to local days in your query.")
+                  + " where clocks go back at midnight. QuestDB may never finish its refresh at"
+                  + " that change, and then refreshes no other view. Use hourly buckets in UTC"
+                  + " instead, and sum those to local days in your query.")
               .formatted(name, length.zone()),
           "If your server has fixed this");
     }
@@ -193,7 +193,8 @@ public final class ViewGuard {
     if (statement.beginsWith("truncate")) {
       return BaseChange.of(Change.DELETES, RowSet.of(TimeRanges.all()));
     }
-    Optional<PartitionChange> removal = PartitionChange.of(statement).filter(PartitionChange::removes);
+    Optional<PartitionChange> removal =
+        PartitionChange.of(statement).filter(PartitionChange::removes);
     if (removal.isPresent()) {
       return describe(removal.get(), table);
     }
@@ -232,7 +233,8 @@ public final class ViewGuard {
       return null;
     }
     Partitions partitions = new Partitions(db, table);
-    TimeRanges times = TimeRanges.union(removed.stream().map(partitions::rangeOfPartition).toList());
+    TimeRanges times =
+        TimeRanges.union(removed.stream().map(partitions::rangeOfPartition).toList());
     BaseChange change = BaseChange.of(Change.DELETES, RowSet.of(times));
     return isRetention ? change.asRetention() : change;
   }
@@ -253,33 +255,22 @@ public final class ViewGuard {
     return table.filled();
   }
 
-  /** A query of the table with the columns that the statement will leave. */
+  /** A query of the table with its future columns. A WAL table changes one at a time. */
   private String columnsAfter(TableDescription table) {
     List<String> words =
         statement.clause().stream().map(word -> word.replaceAll("^['\"`]|['\"`]$", "")).toList();
+    Matcher type = TYPE.matcher(String.join(" ", statement.normalized()));
     List<String> columns = new ArrayList<>();
     for (String name : table.columns().keySet()) {
       String column = identifier(name);
-      int at = positionOf(name, words);
-      Matcher type = TYPE.matcher(String.join(" ", statement.normalized()));
-      if (at < 0) {
+      if (!name.equalsIgnoreCase(words.get(2))) {
         columns.add(column);
-      } else if (words.get(0).equals("rename") && at + 2 < words.size()) {
-        columns.add(column + " " + identifier(words.get(at + 2)));
+      } else if (words.get(0).equals("rename")) {
+        columns.add(column + " " + identifier(words.get(words.size() - 1)));
       } else if (words.get(0).equals("alter") && type.matches()) {
         columns.add("cast(%s AS %s) %s".formatted(column, type.group(1), column));
       }
     }
     return "SELECT %s FROM %s".formatted(String.join(", ", columns), identifier(table.name()));
-  }
-
-  /** Where the clause names a column as one to change; -1 if it does not. */
-  private static int positionOf(String column, List<String> words) {
-    for (int at = 2; at < words.size(); at++) {
-      if (words.get(at).equalsIgnoreCase(column) && (at == 2 || words.get(at - 1).equals(","))) {
-        return at;
-      }
-    }
-    return -1;
   }
 }

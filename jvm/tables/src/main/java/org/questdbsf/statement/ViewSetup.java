@@ -71,7 +71,8 @@ public final class ViewSetup {
    * Creates the missing views, and checks those that exist. Idempotent.
    *
    * @throws SfException TABLE_MISMATCH if something else has a view's name, or a view has another
-   *     query; VIEW_HISTORY_LOST for a {@link ShortTtl}; as {@link StatementRun#run} if a view cannot be created
+   *     query; VIEW_HISTORY_LOST for a {@link ShortTtl}; as {@link StatementRun#run} if a view
+   *     cannot be created
    */
   public void run(SenderConfig config, EngineContext context, Consumer<Warning> warnings)
       throws InterruptedException {

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
@@ -45,10 +46,11 @@ class BelongingsTest extends WithDays {
   void theTableStaysUnlessItsDefinitionChanges(String what) throws Exception {
     create("");
     imitate(what);
+    allow(ErrorCode.VIEW_LEFT_STALE);
     overwrite();
     assertSum(6);
     assertFalse(wasSent("RENAME"));
-    assertEquals(what.contains("moving") ? 1 : 0, warnings.size());
+    assertEquals(0, warnings.size());
 
     DrivenWrite redefining = prepared(new Replaced.All());
     redefining.defineTable(null);

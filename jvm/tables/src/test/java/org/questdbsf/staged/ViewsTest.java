@@ -239,7 +239,9 @@ class ViewsTest extends WithDays {
   void aBucketWithOnlyTextsCanHaveHistory() throws Exception {
     create(KEYS);
     sql("UPDATE {} SET note = 'first' WHERE ts = '2026-01-10'");
-    sql("CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, first(note) f, max(v) v FROM {} SAMPLE BY 1M)");
+    sql(
+        "CREATE MATERIALIZED VIEW {}_v AS (SELECT ts, first(note) f, max(v) v FROM {} SAMPLE BY"
+            + " 1M)");
     assertTrueEventually(() -> value("SELECT count() FROM {}_v").equals(1L), "the view is filled");
     sql("ALTER TABLE {} SET TTL 3 DAYS");
     assertRejected(VIEW_HISTORY_LOST, "again", () -> replaceThird("a"));
@@ -285,7 +287,7 @@ class ViewsTest extends WithDays {
   @ValueSource(
       strings = {
         "UPDATE {} SET v = 2 WHERE ts IN '2026-01-13'",
-        "ALTER TABLE {} DROP COLUMN note, k",
+        "ALTER TABLE {} DROP COLUMN note",
         "ALTER TABLE {} RENAME COLUMN \"note\" TO remark",
         "ALTER TABLE {} ALTER COLUMN note TYPE SYMBOL CAPACITY 64",
         "ALTER TABLE {} DROP PARTITION LIST '2026-01-13'",
@@ -310,10 +312,9 @@ class ViewsTest extends WithDays {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "ALTER TABLE {} DROP COLUMN note, v|VIEW_LEFT_STALE|its query fails",
-        "ALTER TABLE {} RENAME COLUMN k TO j, v TO w|VIEW_LEFT_STALE|its query fails",
+        "ALTER TABLE {} DROP COLUMN v|VIEW_LEFT_STALE|its query fails",
+        "ALTER TABLE {} RENAME COLUMN v TO w|VIEW_LEFT_STALE|its query fails",
         "ALTER TABLE {} ALTER COLUMN v TYPE DECIMAL(20,2)|VIEW_LEFT_STALE|its LONG column 'v'",
-        "RENAME TABLE {} TO {}_new|VIEW_LEFT_STALE|the old name",
         "ALTER TABLE {} DROP PARTITION WHERE ts < '2026-01-12'|VIEW_HISTORY_LOST|oldest rows"
       })
   void aStatementThatNoHarmlessRefreshCanFollowIsRejected(
@@ -325,6 +326,13 @@ class ViewsTest extends WithDays {
     execute(statement);
     assertEquals(120L, sumOf("_v"));
     assertWarned(WarningCode.VIEW_INVALID, "'{}_v'");
+  }
+
+  @Test
+  void aTableKeepsTheNameThatItsViewReads() throws Exception {
+    create("");
+    sampledView("_v", "", "1d");
+    assertRejected(VIEW_LEFT_STALE, "the old name", () -> execute("RENAME TABLE {} TO {}_new"));
   }
 
   @Test

@@ -95,7 +95,8 @@ final class RefreshRules {
     List<String> rebuildable = new ArrayList<>();
     if (!views.isEmpty()) {
       TimeRanges filled = watchFirstPartition();
-      beforeFirstPartition = filled.isEmpty() ? TimeRanges.all() : TimeRanges.before(filled.start());
+      beforeFirstPartition =
+          filled.isEmpty() ? TimeRanges.all() : TimeRanges.before(filled.start());
     }
     for (MaterializedView view : views) {
       if (mayRebuildIfReadable(view)) {
@@ -148,7 +149,8 @@ final class RefreshRules {
       return false;
     }
     Optional<String> loss = lossOfFullRefresh(view, history, TimeRanges.none());
-    boolean needsChoice = !onlyAdds && loss.isPresent() && (stops || needsFullRefresh(view, history));
+    boolean needsChoice =
+        !onlyAdds && loss.isPresent() && (stops || needsFullRefresh(view, history));
     boolean givesUp = needsChoice && allowed.lifts(VIEW_HISTORY_LOST);
     if (givesUp || givenUp.contains(Names.fold(view.base()))) {
       givenUp.add(key(view));
@@ -271,8 +273,8 @@ final class RefreshRules {
   }
 
   /**
-   * Returns those of the views that still lose nothing by a full refresh, after a write has crashed.
-   * It has removed its rows on purpose, so their buckets are history only if they have expired.
+   * After a write has crashed, returns the views that still lose nothing by a full refresh.
+   * Its rows were removed on purpose, so their buckets are history only if they have expired.
    */
   List<String> afterCrash(List<MaterializedView> views) throws SqlFailure, InterruptedException {
     followsCrash = !change.times().isEmpty();
