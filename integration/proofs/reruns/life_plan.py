@@ -19,7 +19,7 @@ from integration.proofs.reruns.model import HOUR, UNITS
 
 DAY = UNITS["DAY"]
 TTL_DAYS = FIRST_LIVE_DAY = 3
-STEPS = 30
+LIFE_STEPS = 30
 KINDS = {
     **{"append": 3, "stream": 2, "replay": 2, "overwrite": 3, "delete": 3, "write back": 2},
     **{"execute": 3, "alter": 2, "letters": 1, "repair": 1, "interrupt": 1, "restart": 1},
@@ -55,8 +55,7 @@ class Design:
     has_index: bool
     has_parquet: bool
     stale_views: tuple[str, ...] = ()
-    """Views that cannot follow, so that writes must name them: ``joined`` has another base, and ``frozen`` has a
-    REFRESH LIMIT."""
+    """Views that by design do not follow: ``joined`` has another base, and ``frozen`` has a REFRESH LIMIT."""
     new_rate_day: int | None = None
     """If set, the view ``priced`` joins a table of rates, whose TTL removes the old ones when this day gets a rate."""
 
@@ -86,7 +85,7 @@ class Move(NamedTuple):
     """The newest day that it may write to."""
 
 
-def life_of(seed: int, number: int, steps: int = STEPS) -> tuple[Design, list[Move]]:
+def life_of(seed: int, number: int, steps: int = LIFE_STEPS) -> tuple[Design, list[Move]]:
     draw = random.Random(f"life {seed} {number}")
     design = Design(
         identity=("keys", "ids", "nothing")[number % 3],

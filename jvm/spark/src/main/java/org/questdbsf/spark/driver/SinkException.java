@@ -101,6 +101,8 @@ public interface SinkException extends SparkThrowable {
           CHECKPOINT_COPIED,
           DYNAMIC_OVERWRITE_CUTS_DAYS,
           DYNAMIC_OVERWRITE_KEEPS_DAYS,
+          VIEW_HISTORY_LOST,
+          VIEW_LEFT_STALE,
           COLUMNS_OMITTED,
           AMBIGUOUS_LOCAL_TIME,
           ROWS_MERGED,

@@ -7,6 +7,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
+import org.questdbsf.staged.refresh.BaseChange;
 import org.questdbsf.staged.request.BeforeImage;
 import org.questdbsf.staged.request.MergeReads;
 import org.questdbsf.staged.request.Obstacle;
@@ -60,6 +61,7 @@ public final class MergeCommit {
     context.otherWrites().requireNoGapIn(times, /* whole= */ TimeRanges.none());
     staging.checks(rows).requireWithinTtl(/* replaced= */ TimeRanges.none());
     staging.checks(rows).requireNoReadOnlyPartition(/* removed= */ TimeRanges.none());
+    context.views().check(BaseChange.ofUpsert(times));
 
     context.steps().accept("comparing the new rows with the table");
     MatchedRows matched = MatchedRows.of(keys, times);
