@@ -62,14 +62,17 @@ record PartitionChange(String table, Action action, List<String> list, String co
    * The sum of a partition's parts.
    *
    * @param matches whether the statement's condition is known to include it
+   * @param mayMatch whether it does, or could not be evaluated
    */
-  record Partition(long rows, boolean hasParquet, boolean hasNative, boolean matches) {
+  record Partition(
+      long rows, boolean hasParquet, boolean hasNative, boolean matches, boolean mayMatch) {
     Partition plus(Partition other) {
       return new Partition(
           rows + other.rows,
           hasParquet || other.hasParquet,
           hasNative || other.hasNative,
-          matches || other.matches);
+          matches || other.matches,
+          mayMatch || other.mayMatch);
     }
   }
 
@@ -162,7 +165,8 @@ record PartitionChange(String table, Action action, List<String> list, String co
     for (List<Object> row : rows) {
       boolean isParquet = Boolean.TRUE.equals(row.get(3));
       boolean matches = row.size() > 4 && Boolean.TRUE.equals(row.get(4));
-      Partition part = new Partition((Long) row.get(2), isParquet, !isParquet, matches);
+      boolean mayMatch = matches || row.size() < 5;
+      Partition part = new Partition((Long) row.get(2), isParquet, !isParquet, matches, mayMatch);
       partitions.merge(name((String) row.get(1), unit), part, Partition::plus);
     }
     return Optional.of(new Listing(unit, partitions));
