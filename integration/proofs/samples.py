@@ -77,7 +77,7 @@ SAMPLES = {
     ),
     "reruns": Sample(
         "--sequences 4 --server-kills 1 --driver-kills 1 --scenarios 2 --stalls 2 --replays 2"
-        " --compared 5 --lives 1"
+        " --compared 5 --lives 1 --reads 30"
         " --polled-rows 10000 --seed 1 --fault-scenarios upsert,.keys,.logs --fault-points ATOMIC"
         " --operator-runs one.batch:.after.the.drop:.reload.one",
         "interrupted",

@@ -155,13 +155,17 @@ class Life:
         if (day := model.priced_day()) is not None:
             self._compare_rate(day)
         settled = Counter(self._rows(source))
-        if at_once != settled and source not in model.stopped:
+        if at_once is None:
+            if model.gap is None and source not in model.stopped:
+                self._diverge("a read fails", f"TABLE_SUSPENDED for {self._query(source)}")
+        elif at_once != settled and source not in model.stopped:
             self._fault("a read misses the last step", _difference(settled, at_once))
         if model.gap is None and (left := self._scope.staging_tables()):
             self._fault("staging tables are left", ", ".join(left))
         self._compare_form(move, act, rows)
 
-    def _read_at_once(self, source: str, by_execute: bool) -> Counter[Row]:
+    def _read_at_once(self, source: str, by_execute: bool) -> Counter[Row] | None:
+        """Returns None if the read is rejected, as that of a gap or a stopped view must be."""
         query = self._query(source)
         if by_execute:
             line = f"found = {sql.execute(query)}.collect()"
@@ -171,6 +175,8 @@ class Life:
             )
             line = f"found = spark.sql({in_spark!r}).collect()"
         if error := self._run([line]):
+            if "TABLE_SUSPENDED" in error:
+                return None
             self._diverge("a read fails", error)
         return Counter(map(tuple, self._scope.names["found"]))
 

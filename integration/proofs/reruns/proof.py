@@ -31,6 +31,9 @@ Each of the ``lives`` takes one table through thirty steps of any kind. After ea
 equal the model, or a message must have named the difference, and no warning may lack a cause. A wrong life is shrunk,
 and printed as a program. To try another release from 0.11 on, unpack its wheel into a directory on ``PYTHONPATH``.
 
+The ``reads_beside`` count a table and its view through the connector, while one delete or reload for each fifty of them
+rewrites its partitions. None may be wrong, and 95% must succeed.
+
 Last, a reader polls a day of ten million rows while each path replaces it.
 """
 
@@ -55,6 +58,7 @@ from integration.proofs.reruns.life_plan import life_of
 from integration.proofs.reruns.live import Live
 from integration.proofs.reruns.lives import LAGGING_SERVER, Lives, figures, report
 from integration.proofs.reruns.operator_runs import operate, selected
+from integration.proofs.reruns.readers import read_beside_writes
 from integration.proofs.reruns.replays import AT_ONCE, replays
 from integration.proofs.reruns.sequence import Sequence
 from integration.proofs.reruns.stalls import VOLUME, stalls
@@ -258,6 +262,15 @@ def lived(work: Path, options: argparse.Namespace) -> dict[str, Any]:
             spark.stop()
 
 
+def read_beside(run: Run) -> None:
+    environment = SHORT_LIVED_SERVER | LOGS_ONLY_ERRORS
+    work = run.work / "readers"
+    with servers.new_server(work / "root", environment=environment) as server:
+        run.verdict.none_of("reads_beside_wrong")
+        run.verdict.figures |= read_beside_writes(server, work, run.options.reads)
+    run.verdict.at_least({"reads_beside_share": 0.95, "reads_during_a_write": 1})
+
+
 def _jar(options: argparse.Namespace) -> str:
     return str(options.fault_jar.resolve()) if options.fault_jar else ""
 
@@ -314,6 +327,8 @@ def arguments(parser: argparse.ArgumentParser) -> None:
         "--life-shrinks", type=int, default=1, help="how many kinds of faults to shrink"
     )
     parser.add_argument("--only-lives", action="store_true", help="run only the lives")
+    parser.add_argument("--reads", type=int, default=1000, help="beside deletes and reloads")
+    parser.add_argument("--only-reads", action="store_true", help="run only those reads")
     parser.add_argument("--compared", type=int, default=200, help="statements with any condition")
     parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
 
@@ -323,6 +338,8 @@ def obstacle(options: argparse.Namespace) -> str | None:
         return f"{options.fault_jar} is not a file"
     if options.only_faults + options.only_operator + options.only_replays + options.only_lives > 1:
         return "choose one of --only-faults, --only-lives, --only-operator and --only-replays"
+    if options.only_reads:
+        return None if options.reads > 0 else "give --reads a positive number"
     if not any(selected(options.operator_runs)):
         return f"no run of the operator matches '{options.operator_runs}'"
     if options.only_faults or options.only_operator or options.only_lives:
@@ -339,6 +356,9 @@ def obstacle(options: argparse.Namespace) -> str | None:
 def prove(run: Run) -> None:
     options, verdict = run.options, run.verdict
     class_archives.use_in_children()
+    if options.only_reads:
+        read_beside(run)
+        return
     verdict.add(dict.fromkeys(("sequences", "kills", "stalls", "replays", "views_like_10_4"), 0))
     verdict.add({"fault_points": 0, "operator_runs": 0, "lives": 0})
     verdict.none_of(*WRONG, "fault_points_wrong", "operator_runs_wrong", "lives_wrong")
@@ -370,5 +390,7 @@ def prove(run: Run) -> None:
     verdict.none_of("compared_statements_wrong")
     verdict.add(compared(run.work / "compared", options.compared, options.seed))
     verdict.at_least({"compared_statements": options.compared})
+    if options.reads:
+        read_beside(run)
     if options.polled_rows:
         verdict.add(polled(run.work, options.polled_rows))

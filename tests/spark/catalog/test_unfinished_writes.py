@@ -62,6 +62,12 @@ def test_a_delete_that_fails_halfway_shows_in_the_tab_in_health_and_in_reads(
     by_query = spark.read.format("questdb-sf").options(
         addr=gateway.addr, query=f"SELECT v FROM {table}"
     )
+    for read in (loaded.count, planned.collect, by_query.load().count):
+        with pytest.raises(Exception, match=rf"TABLE_SUSPENDED.*'{table}' may lack rows"):
+            read()
+    assert loaded.where("ts >= '2026-01-02 00:00:00Z'").count() == 24
+    spark.sql(f"SET spark.sql.catalog.c_{table}.wait_for_wal=off")
+    assert spark.table(name).count() == 24
     row = "SELECT TIMESTAMP '2026-02-01 00:00:00' ts, 1L v"
 
     def insert():
@@ -76,11 +82,10 @@ def test_a_delete_that_fails_halfway_shows_in_the_tab_in_health_and_in_reads(
         writer.save(addr=gateway.addr, table_column="target", timestamp="ts")
 
     with on_event(spark, events.append):
-        uses = (loaded.count, planned.collect, by_query.load().count, insert, save, route)
-        for count, use in enumerate(uses, 1):
+        for count, use in enumerate((insert, save, route), 1):
             use()
             eventually(
-                "the read or the append warns",
+                "the append warns",
                 lambda count=count: (
                     count
                     == sum(f"'{table}'" in one for one in heard(events, "OVERWRITE_UNFINISHED"))

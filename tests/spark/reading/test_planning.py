@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from typing import Any
 
@@ -12,7 +11,6 @@ from tests.harness.gateway import Gateway
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
 from tests.harness.waiting import eventually
-from tests.harness.warning_codes import logged
 
 pytestmark = pytest.mark.spark
 
@@ -156,21 +154,18 @@ def test_unused_wide_columns_stay_on_the_server(read: Read, table: str) -> None:
 
 
 @pytest.mark.real
-def test_an_invalid_materialized_view_warns(
-    read: Read, server: ServerProcess, table: str, spark_log: Callable[[], str]
-) -> None:
+def test_an_invalid_materialized_view_fails(read: Read, server: ServerProcess, table: str) -> None:
     view = f"{table}_days"
     server.sql(f"CREATE MATERIALIZED VIEW {view} AS SELECT ts, sum(n) n FROM {table} SAMPLE BY 1d")
     assert read(table=view).count() == 3
-    assert not logged(spark_log(), "VIEW_INVALID")
     server.sql(f"TRUNCATE TABLE {table}")
     status = f"SELECT view_status FROM materialized_views() WHERE view_name = '{view}'"
     eventually("it is invalid", lambda: server.sql(status)[0][0] == "invalid")
-    assert numbers(read(table=view)) == numbers(read(query=f"SELECT n FROM {view}"))
+    advice = rf"TABLE_SUSPENDED.*view '{view}' is invalid.* run: CREATE TABLE \"{view}_copy_"
+    for stale in (read(table=view), read(query=f"SELECT n FROM {view}")):
+        with pytest.raises(Exception, match=advice):
+            stale.collect()
     assert len(read(table=view, wait_for_wal="off").collect()) == 3
-    warnings = re.findall(rf"\[VIEW_INVALID\].*view '{view}' is invalid.* run: (.*)", spark_log())
-    assert len(warnings) == 3
-    assert warnings[0].startswith(f'CREATE TABLE "{view}_copy_'), "a full refresh can erase rows"
 
 
 def test_only_the_tables_of_a_query_are_waited_for(
@@ -277,20 +272,26 @@ def test_options_and_refusals(spark: Any, read: Read, server: ServerProcess, tab
 
 
 @pytest.mark.scripted
-def test_replica_is_read_only_without_a_primary(
+def test_a_replica_is_read_only_on_request(
     read: Read, server: ServerProcess, start_server: Callable[..., ServerProcess], table: str
 ) -> None:
     replica = start_server()
     replica.sql(f"CREATE TABLE {table} AS (SELECT 7L n)")
     replica.script(role="REPLICA")
     assert len(numbers(read(addr=f"{replica.addr},{server.addr}"))) == 72
-    assert numbers(read(addr=f"127.0.0.1:{free_port()},{replica.addr}")) == [7]
+    alone = {
+        "addr": f"127.0.0.1:{free_port()},{replica.addr}",
+        "reconnect_max_duration_millis": "1",
+    }
+    with pytest.raises(Exception, match=r"CONNECT_FAILED.*target=any"):
+        read(**alone).collect()
+    assert numbers(read(**alone, target="any")) == numbers(read(addr=replica.addr)) == [7]
     both = f"{server.addr},{replica.addr}"
     assert numbers(read(addr=both, target="replica")) == [7]
     assert numbers(read(addr=None, connect_string=f"ws::addr={both};target=replica;")) == [7]
     assert len(numbers(read(addr=f"{replica.addr},{server.addr}", target="any"))) == 72
     assert len(numbers(read(target="replica"))) == 72
-    with pytest.raises(Exception, match=r"CONNECT_FAILED.*target=primary"):
+    with pytest.raises(Exception, match=r"CONNECT_FAILED.*as a primary"):
         read(addr=replica.addr, target="primary")
     replica.script(role="PRIMARY_CATCHUP")
     assert read(addr=replica.addr, target="primary").columns == ["n"]

@@ -29,8 +29,8 @@ def execute(
     """Runs one statement of QuestDB's SQL now, and never sends it twice. Also works through Spark Connect.
 
     If the statement changes a WAL table, this waits until the table shows the change. It first waits for the tables
-    and materialized views that it reads, unless ``wait_for_wal`` is off. A warning names each view that it stops
-    or leaves wrong.
+    and materialized views that it reads, and fails if they are not current, unless ``wait_for_wal`` is off.
+    A warning names each view that it stops or leaves wrong.
 
     Example::
 

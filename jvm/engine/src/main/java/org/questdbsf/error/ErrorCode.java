@@ -156,23 +156,24 @@ public enum ErrorCode {
           + " with `questdb_sf.spark.execute` or `questdb-sf sql`. It takes effect only after the"
           + " server has [applied it](troubleshooting.md#the-write-fails)."),
   TABLE_SUSPENDED(
-      "The server has stopped applying the table's WAL, so a read would miss acknowledged changes."
-          + " A write that replaces rows also fails with this code.",
-      "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`, for example"
-          + " with `questdb-sf sql`. To read only the rows that are already visible, set"
+      "A read would miss acknowledged changes, because the server has stopped applying the table's"
+          + " WAL, a materialized view is invalid or stays behind, or an overwrite or a `DELETE` has"
+          + " not finished. A write that replaces rows of a suspended table also fails with this"
+          + " code.",
+      "Run the statements in the message. For a suspended table, first fix the cause that"
+          + " `wal_tables()` shows. To read only the rows that are already visible, set"
           + " `wait_for_wal=off`. After `execute`, follow the message: it says whether the"
           + " statement [must be skipped](catalog.md#handle-a-failed-statement), or takes effect"
           + " when the table resumes."),
 
   // Reads
   QUERY_FAILED(
-      "The server rejected a query or a statement from `execute`, or it failed while it ran. A"
-          + " statement is also not sent if it would copy rows from a table that stays behind.",
+      "The server rejected a query or a statement from `execute`, or it failed while it ran.",
       "Read the server's error in the message. If the query timed out, raise the server's"
           + " `query.timeout`."),
   READ_INTERRUPTED(
       "A query ended early and could not be resumed without missing or duplicating rows, or the"
-          + " table was replaced during the read.",
+          + " table was replaced or repeatedly rewritten during the read.",
       "Load the DataFrame again, and rerun the job. If the table is overwritten while jobs read it,"
           + " set `tasks=1`. If the job consumes rows too slowly for the server's `query.timeout`,"
           + " raise that setting, or call `localCheckpoint()` on the DataFrame before the slow"

@@ -226,12 +226,7 @@ public enum WarningCode {
   CHANGES_PENDING(
       Kind.RISK,
       "A table or view did not catch up with its acknowledged changes in time.",
-      "Check `wal_tables()` and `materialized_views()`, and read again."),
-  READ_TARGET_UNAVAILABLE(
-      Kind.RISK,
-      "No server has the preferred role, so the read goes to another one. A replica may lack the"
-          + " newest rows.",
-      "Check the servers in `addr`, or set `target`."),
+      "Check `wal_tables()` and `materialized_views()`."),
   PUSHDOWN_FAILED(
       Kind.RISK,
       "QuestDB did not compute an aggregate, so Spark reads the rows instead.",
@@ -304,11 +299,6 @@ public enum WarningCode {
       "A materialized view is invalid, could not be refreshed, or keeps removed rows or an old"
           + " type.",
       "Run the statements in the message. See `views.md`."),
-  VIEW_REFRESH_NOT_DUE(
-      Kind.RISK,
-      "A view that the job reads lacks the latest changes, because its refresh is manual, timed or"
-          + " deferred.",
-      "Refresh it with the statement in the message, or accept the lag."),
   VIEW_REFRESH_LIMIT(
       Kind.RISK,
       "Changed rows are older than a view's `REFRESH LIMIT`, so the view does not show them.",

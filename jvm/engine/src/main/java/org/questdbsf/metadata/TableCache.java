@@ -176,16 +176,11 @@ public final class TableCache {
     return new TableLookup(sql, host, tables, names, need, /* prefixed= */ null).run();
   }
 
-  /** A read's lookup, and whether the name of any table begins with a given prefix. */
-  public record ForRead(Lookup lookup, boolean hasPrefixed) {}
-
-  /** Looks up a table by its lower-case name, and the prefix in the same statement. */
-  public ForRead lookUpForRead(String name, String prefix) throws SqlFailure, InterruptedException {
+  /** Looks up a table by its lower-case name. Asks about the prefix too, for a later write. */
+  public Lookup lookUpForRead(String name, String prefix) throws SqlFailure, InterruptedException {
     long now = clock.nanoTime();
     Need need = new Need(Purpose.READ, now, now, Set.of());
-    TableLookup lookup =
-        new TableLookup(sql, host, tables, List.of(name), need, aboutPrefix(prefix));
-    return new ForRead(lookup.run(), lookup.hasPrefixed);
+    return new TableLookup(sql, host, tables, List.of(name), need, aboutPrefix(prefix)).run();
   }
 
   private static String aboutPrefix(String prefix) {

@@ -106,7 +106,6 @@ final class TableLookup {
   private final boolean many;
   private final String prefixed; // a question that joins each listing; null if there is none
   private int listings;
-  boolean hasPrefixed; // whether that question has found a table in the last listing
 
   TableLookup(
       SqlOverHttp sql,
@@ -567,10 +566,10 @@ final class TableLookup {
       }
     }
 
-    hasPrefixed = byPrefix == null ? hasPrefixed : !answers.get(byPrefix).isEmpty();
+    boolean hasNoPrefixed = byPrefix != null && answers.get(byPrefix).isEmpty();
     boolean applied = log != null && answers.get(log).isEmpty();
     synchronized (tables) {
-      own().filter(table -> byPrefix != null && !hasPrefixed).forEach(t -> t.noPrefixedAt = began);
+      own().filter(table -> hasNoPrefixed).forEach(t -> t.noPrefixedAt = began);
       for (Row row : answers.getOrDefault(census, List.of())) {
         own().forEach(table -> table.viewsCounted(ViewCensus.of(row), began));
       }

@@ -1,6 +1,9 @@
 package org.questdbsf.read;
 
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableFloors;
@@ -13,18 +16,36 @@ import org.questdbsf.metadata.WalMetadata.Position;
  * by a look at its tables on its own connection, which another crash would end.
  */
 final class ReadFloors {
+  private final TableFloors planned;
   private final TableFloors floors;
+  private Set<String> claimTables = Set.of();
 
   /** Takes those of the {@link CursorSettings}. */
   ReadFloors(Map<String, Long> planned) {
-    floors = TableFloors.startingAt(planned);
+    this.planned = TableFloors.startingAt(planned);
+    this.floors = TableFloors.startingAt(planned);
   }
 
-  /** Waits until each table has reached its floor, and returns their identities by name. */
-  Map<String, String> awaitAll(RunningQuery query, ServerTables server)
+  /** See {@link NameLookup}; as of the last lookup. */
+  Set<String> claimTables() {
+    return claimTables;
+  }
+
+  /** Whether the last lookup has found a table at another transaction than planning did. */
+  boolean hasMoved(String table) {
+    return !Objects.equals(planned.get(table), floors.get(table));
+  }
+
+  /**
+   * Waits until each table has reached its floor, and returns their identities by name.
+   *
+   * @param orElse the table to look up if none has a floor, as without a WAL; may be null
+   */
+  Map<String, String> awaitAll(String orElse, RunningQuery query, ServerTables server)
       throws QueryInterrupted, InterruptedException {
     Map<String, String> identities = new TreeMap<>();
-    for (String table : floors.tables()) {
+    List<String> tables = floors.tables();
+    for (String table : tables.isEmpty() && orElse != null ? List.of(orElse) : tables) {
       identities.put(table, await(table, false, query, server).identity());
     }
     return identities;
@@ -48,17 +69,18 @@ final class ReadFloors {
   }
 
   /** Between the renames of a swap, the name is free or belongs to a table with a few late rows. */
-  private static TableVersion outsideSwap(String table, RunningQuery query, ServerTables server)
+  private TableVersion outsideSwap(String table, RunningQuery query, ServerTables server)
       throws QueryInterrupted, InterruptedException {
-    RunningQuery.Named now = query.lookUp(table);
+    NameLookup now = query.lookUp(table);
     for (int swaps = 0; now.mayBeSwapping() && swaps < SwapRetry.MAX_REPEATS; swaps++) {
       server.run((sql, host) -> SwapRetry.await(sql, host, table));
-      RunningQuery.Named before = now;
+      NameLookup before = now;
       now = query.lookUp(table);
       if (now.version().identity().equals(before.version().identity())) {
         break;
       }
     }
+    claimTables = now.claimTables();
     return now.version();
   }
 }

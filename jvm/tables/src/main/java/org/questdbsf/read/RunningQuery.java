@@ -2,6 +2,7 @@ package org.questdbsf.read;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.questdbsf.error.ErrorCode;
@@ -46,32 +47,19 @@ final class RunningQuery implements AutoCloseable {
     connection.send(QueryMessages.request(sql, window));
   }
 
-  /**
-   * What has a table's name.
-   *
-   * @param mayBeSwapping whether an overwrite may be between its renames
-   */
-  record Named(TableVersion version, boolean mayBeSwapping) {}
-
   /** Asks for a table's version, before or after a statement. */
-  Named lookUp(String table) throws QueryInterrupted, InterruptedException {
-    start(TableVersion.queryWithOldTables(table), Integer.MAX_VALUE);
+  NameLookup lookUp(String table) throws QueryInterrupted, InterruptedException {
+    start(NameLookup.query(table), Integer.MAX_VALUE);
     ResultBatch batch = new ResultBatch(List.of(new ResultType(QwpType.VARCHAR, 0)));
-    TableVersion version = TableVersion.NONE;
-    boolean hasOldTable = false;
+    List<String> rows = new ArrayList<>();
     while (next(batch)) {
       ResultColumn texts = batch.columns().get(0);
       for (int row = 0; row < batch.rows(); row++) {
         int length = texts.end(row) - texts.start(row);
-        String text = new String(texts.bytes(), texts.start(row), length, StandardCharsets.UTF_8);
-        if (text.startsWith(TableVersion.OWN_TABLE)) {
-          version = TableVersion.parse(text.substring(TableVersion.OWN_TABLE.length()));
-        } else {
-          hasOldTable = true;
-        }
+        rows.add(new String(texts.bytes(), texts.start(row), length, StandardCharsets.UTF_8));
       }
     }
-    return new Named(version, hasOldTable || version.equals(TableVersion.NONE));
+    return NameLookup.parse(table, rows);
   }
 
   /** Reads the next batch that has rows; false after the last row of a whole result. */

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
@@ -34,7 +35,8 @@ import org.slf4j.Logger;
  * <p>An overwrite may pass a name to another table at any time, but a running query keeps the table
  * that it has opened, even if that is dropped. So the cursor notes which table has the name before
  * each query, and confirms that before it hands out the query's first rows. Until it has handed out
- * any, it starts over after a swap, if the read's {@link TableChoice} allows the new table.
+ * any, it starts over after a swap, if the read's {@link TableChoice} allows the new table. The
+ * same two lookups serve the {@link ReadGuard}.
  */
 public final class SelectCursor implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(SelectCursor.class);
@@ -71,6 +73,7 @@ public final class SelectCursor implements AutoCloseable {
   private final ReadServers servers;
   private final ReadPosition position;
   private final ReadFloors floors;
+  private final ReadGuard guard;
   private final SwapRetry swaps;
   private final Backoff backoff;
   private final List<ResultType> expected = new ArrayList<>();
@@ -138,6 +141,7 @@ public final class SelectCursor implements AutoCloseable {
     int timeColumn = select.table() == null ? -1 : this.select.designatedIndex();
     this.position = new ReadPosition(timeColumn, select.descending());
     this.floors = new ReadFloors(settings.floors());
+    this.guard = new ReadGuard(settings, servers.retry().cancellation());
     this.backoff = servers.retry().backoff();
     types.forEach(type -> expected.add(resultType(type)));
     if (types.isEmpty()) {
@@ -166,7 +170,7 @@ public final class SelectCursor implements AutoCloseable {
    * may have more columns than the select. Any failure closes the cursor.
    *
    * @throws SfException READ_INTERRUPTED, QUERY_FAILED, CONNECT_FAILED, AUTH_FAILED,
-   *     TABLE_MISMATCH, LIMIT_EXCEEDED or PROTOCOL_VIOLATION
+   *     TABLE_MISMATCH, TABLE_SUSPENDED, LIMIT_EXCEEDED or PROTOCOL_VIOLATION
    */
   public ResultBatch next() throws InterruptedException {
     if (closed) {
@@ -257,7 +261,7 @@ public final class SelectCursor implements AutoCloseable {
     startOver();
   }
 
-  /** Discards all that has arrived. No row may have been handed out. */
+  /** Discards all that has arrived. No row of the query may have been handed out. */
   private void startOver() {
     endQuery();
     spare.setRows(0);
@@ -278,6 +282,16 @@ public final class SelectCursor implements AutoCloseable {
     hasTriedToConfirm = false;
     unconfirmed = Map.of();
     identity = rowsAtStart == 0 ? null : identity;
+    do {
+      lookUpTables(server);
+    } while (guard.holdsBack(floors, server));
+    long far = servers.sql().server().host(host).roundTripMillis() * WINDOW_PER_MILLI;
+    long window = position.isOrdered() ? Math.max(WINDOW, Math.min(far, MAX_WINDOW)) : MAX_WINDOW;
+    Select rest = rowsAtStart == 0 ? select : select.continuedAt(position.time(), rowsAtStart);
+    query.start(rest.sql(position.rowsAtTime()), window);
+  }
+
+  private void lookUpTables(ServerTables server) throws QueryInterrupted, InterruptedException {
     boolean oneOfMany = settings.identity() != null;
     if (oneOfMany || position.isOrdered()) {
       choice = oneOfMany || rowsAtStart > 0 ? choice : TableChoice.alone(null);
@@ -293,12 +307,9 @@ public final class SelectCursor implements AutoCloseable {
       }
       version = skipping ? version : now;
     } else {
-      unconfirmed = floors.awaitAll(query, server);
+      String watched = settings.watched().names().isEmpty() ? null : select.table();
+      unconfirmed = floors.awaitAll(watched, query, server);
     }
-    long far = servers.sql().server().host(host).roundTripMillis() * WINDOW_PER_MILLI;
-    long window = position.isOrdered() ? Math.max(WINDOW, Math.min(far, MAX_WINDOW)) : MAX_WINDOW;
-    Select rest = rowsAtStart == 0 ? select : select.continuedAt(position.time(), rowsAtStart);
-    query.start(rest.sql(position.rowsAtTime()), window);
   }
 
   private QueryConnection connect() throws InterruptedException {
@@ -319,26 +330,22 @@ public final class SelectCursor implements AutoCloseable {
   }
 
   private TableVersion versionBySql() {
-    return versionBySql(select.table(), servers.only(host).tables());
-  }
-
-  private static TableVersion versionBySql(String table, ServerTables server) {
-    return TableVersion.of(server.query(TableVersion.query(table)));
+    return NameLookup.bySql(select.table(), servers.only(host).tables()).version();
   }
 
   /** All rows have arrived, so a failure of their connection no longer matters. */
-  private TableVersion versionAtEnd(String table) throws InterruptedException {
+  private NameLookup lookUpAtEnd(String table) throws InterruptedException {
     try {
-      return query.lookUp(table).version();
+      return query.lookUp(table);
     } catch (QueryInterrupted | SfException e) {
-      return versionBySql(table, servers.only(host).tables());
+      return NameLookup.bySql(table, servers.only(host).tables());
     }
   }
 
   /** Asks beside the running query, which must not wait for that; empty if there is no answer. */
-  private Optional<TableVersion> versionMeanwhile(String table) {
+  private Optional<NameLookup> lookUpMeanwhile(String table) {
     try {
-      return Optional.of(versionBySql(table, new ServerTables(servers.sql(), List.of(host))));
+      return Optional.of(NameLookup.bySql(table, new ServerTables(servers.sql(), List.of(host))));
     } catch (SfException e) {
       LOG.debug("Cannot tell yet whether table '{}' was overwritten.", table, e);
       return Optional.empty();
@@ -355,17 +362,25 @@ public final class SelectCursor implements AutoCloseable {
     }
     hasTriedToConfirm = true;
     boolean isSame = true;
+    Set<String> claimTables = null;
     Map<String, String> open = new HashMap<>();
     for (Map.Entry<String, String> before : unconfirmed.entrySet()) {
       String table = before.getKey();
-      var now = complete ? Optional.of(versionAtEnd(table)) : versionMeanwhile(table);
+      var now = complete ? Optional.of(lookUpAtEnd(table)) : lookUpMeanwhile(table);
       if (now.isEmpty()) {
         open.put(table, before.getValue());
       } else {
-        isSame &= now.get().identity().equals(before.getValue());
+        isSame &= now.get().version().identity().equals(before.getValue());
+        claimTables = claimTables == null ? now.get().claimTables() : claimTables;
       }
     }
     unconfirmed = open;
+    boolean canRepeat = position.rows() == rowsAtStart;
+    if (claimTables != null
+        && guard.mustRepeat(claimTables, canRepeat, servers.only(host).tables())) {
+      startOver();
+      return false;
+    }
     boolean mayStartOver = position.rows() == 0 && restarts < SwapRetry.MAX_REPEATS;
     // One query has the rows of one table. So a slow one need not outrun frequent overwrites.
     boolean isWholeRead = settings.identity() == null && rowsAtStart == 0;
@@ -463,8 +478,8 @@ public final class SelectCursor implements AutoCloseable {
     }
     isReplaced =
         position.rows() > 0
-            && versionMeanwhile(select.table())
-                .filter(now -> !now.identity().equals(identity))
+            && lookUpMeanwhile(select.table())
+                .filter(now -> !now.version().identity().equals(identity))
                 .isPresent();
     return !isReplaced;
   }

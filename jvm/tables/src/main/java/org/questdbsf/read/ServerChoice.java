@@ -9,7 +9,6 @@ import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.Endpoint;
@@ -17,12 +16,11 @@ import org.questdbsf.net.HostRound;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.query.QueryConnection;
 import org.questdbsf.qwp.result.ServerInfo;
-import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
 /**
- * Chooses the server for a read. By default that is the one that a write would choose, because a
- * replica may lack acknowledged rows.
+ * Chooses the server for a read. By default that is the primary, because a replica may lack
+ * acknowledged rows. The default takes a single address without asking for its role.
  *
  * @param target {@code primary}, {@code replica} or {@code any}; null for the default
  * @param zone the zone to prefer among the servers that suit the target; null for none
@@ -36,7 +34,7 @@ public record ServerChoice(String target, String zone) {
   /**
    * Returns the best server; if none answers, all servers, whose SQL then tells why.
    *
-   * @throws SfException CONNECT_FAILED if the target is {@code primary} and only replicas answer
+   * @throws SfException CONNECT_FAILED if the primary is required and only replicas answer
    */
   public ServerTables among(ReadServers servers) {
     List<Endpoint> hosts = servers.hosts();
@@ -48,12 +46,12 @@ public record ServerChoice(String target, String zone) {
       Answer best =
           servers.retry().rounds(servers.sql().server(), round -> best(servers, round, answers));
       if (!suits(best.info())) {
-        reportOtherRole(hosts);
+        rejectReplica(hosts);
       }
       return servers.only(best.host()).tables();
     } catch (ConnectFailure e) {
       if (!answers.isEmpty()) {
-        reportOtherRole(hosts);
+        rejectReplica(hosts);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the next request reports it
@@ -76,28 +74,20 @@ public record ServerChoice(String target, String zone) {
         .forEach(e -> LOG.info("Not reading from {}: {}", e.endpoint(), e.getMessage()));
     return answers.stream()
         .min(Comparator.comparingInt(this::rank))
-        .filter(best -> suits(best.info()) || !"primary".equals(target) || !round.mayPass());
+        .filter(best -> suits(best.info()) || !requiresPrimary() || !round.mayPass());
   }
 
-  private void reportOtherRole(List<Endpoint> hosts) {
-    if ("primary".equals(target)) {
+  private boolean requiresPrimary() {
+    return target == null || target.equals("primary");
+  }
+
+  private void rejectReplica(List<Endpoint> hosts) {
+    if (requiresPrimary()) {
       throw new SfException(
           ErrorCode.CONNECT_FAILED,
-          ("none of %s answers as a primary. Add the primary to addr, or remove target=primary to"
-                  + " read from a replica, which may lack the newest rows.")
+          ("none of %s answers as a primary. Add the primary to addr, or set target=any to read a"
+                  + " DataFrame from a replica, which may lack the newest rows.")
               .formatted(hosts));
-    } else if ("replica".equals(target)) {
-      WarningLog.warn(
-          LOG,
-          WarningCode.READ_TARGET_UNAVAILABLE,
-          "None of {} answers as a replica, so the read goes to the primary.",
-          hosts);
-    } else {
-      WarningLog.warn(
-          LOG,
-          WarningCode.READ_TARGET_UNAVAILABLE,
-          "None of {} answers as a primary. A replica may lack the newest rows.",
-          hosts);
     }
   }
 

@@ -5,10 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.QueryTypes;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
@@ -22,8 +20,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.swap.SwapNames;
-import org.questdbsf.views.LenientWait;
-import org.questdbsf.views.ViewList;
 
 /** Asks a server what a {@link ReadSource} is now: its columns, their types, and its floors. */
 public final class SourceLookup {
@@ -34,10 +30,9 @@ public final class SourceLookup {
    * A source as a read finds it.
    *
    * @param floors see {@link CursorSettings}; empty for a view or a query that was not waited for
-   * @param staged see {@link SourceTables#staged}; empty for a view or a query, of which {@link
-   *     SourceCheck} tells
+   * @param bases see {@link Watched}; empty unless materialized views were waited for
    */
-  public record Current(TableState state, Map<String, Long> floors, Set<String> staged) {}
+  public record Current(TableState state, Map<String, Long> floors, Set<String> bases) {}
 
   /** What decides the schema of a read. */
   public record Loaded(TableDescription table, Map<String, RecordedType> recorded) {}
@@ -119,37 +114,32 @@ public final class SourceLookup {
     return new SourceLookup(source, sql, host).current(waits);
   }
 
-  /**
-   * As {@link #current}, for a scan that waits: it also waits for materialized views.
-   *
-   * @param warnings takes the views that stay behind
-   */
-  public static Current refreshed(
-      ReadSource source, SqlOverHttp sql, Endpoint host, Consumer<Warning> warnings)
+  /** As {@link #current}, for a scan that waits: it also waits for materialized views. */
+  public static Current refreshed(ReadSource source, SourceWait views)
       throws SqlFailure, InterruptedException {
-    return new SourceLookup(source, sql, host).current(true, warnings);
+    return new SourceLookup(source, views.sql(), views.host()).current(true, views);
   }
 
   private Current current(boolean waits) throws SqlFailure, InterruptedException {
     return current(waits, null);
   }
 
-  /** Waits for refreshes only if {@code ofViews} takes their warnings. */
-  private Current current(boolean waits, Consumer<Warning> ofViews)
-      throws SqlFailure, InterruptedException {
+  /** Waits for refreshes only if {@code views} is given. */
+  private Current current(boolean waits, SourceWait views) throws SqlFailure, InterruptedException {
     String name = source.name();
     if (name == null) {
-      Map<String, Long> floors = waits ? awaitTables(ofViews) : Map.of();
+      SourceTables behind = waits ? tablesBehind(views) : null;
+      Map<String, Long> floors = waits ? behind.awaitApplied(sql, host) : Map.of();
       SqlResult header = sql.queryAside(host, "SELECT * FROM " + source.from() + " LIMIT 0");
       Map<String, String> types = new LinkedHashMap<>();
       for (int i = 0; i < header.columns().size(); i++) {
         types.put(header.columns().get(i), header.types().get(i));
       }
-      return new Current(TableState.of(TableDescription.ofQuery(types), null), floors, Set.of());
+      TableState state = TableState.of(TableDescription.ofQuery(types), null);
+      return new Current(state, floors, waits ? behind.bases() : Set.of());
     }
     String key = Names.fold(name);
-    TableCache.ForRead found = TableCache.of(sql, host).lookUpForRead(key, SwapNames.prefix(name));
-    TableCache.Lookup lookup = found.lookup();
+    TableCache.Lookup lookup = TableCache.of(sql, host).lookUpForRead(key, SwapNames.prefix(name));
     TableState state = lookup.tables().get(key).orThrow();
     if (state.table() == null) {
       throw new SfException(
@@ -161,12 +151,14 @@ public final class SourceLookup {
       if (!waits) {
         return new Current(state, Map.of(), Set.of());
       }
-      Map<String, Long> floors = awaitTables(ofViews);
-      return new Current(current(false).state(), floors, Set.of());
+      SourceTables behind = tablesBehind(views);
+      Map<String, Long> floors = behind.awaitApplied(sql, host);
+      return new Current(current(false).state(), floors, behind.bases());
     }
-    if (ofViews != null && state.table().kind() == TableDescription.Kind.MATERIALIZED_VIEW) {
-      new LenientWait(sql, host, ofViews).await(ViewList.ifAllowed(sql, host), List.of(key));
-      return current(waits);
+    if (views != null && state.table().kind() == TableDescription.Kind.MATERIALIZED_VIEW) {
+      Set<String> bases = views.await(List.of(key));
+      Current now = current(waits);
+      return new Current(now.state(), now.floors(), bases);
     }
     String table = state.table().name();
     TableCache.Log log = lookup.logs().get(key);
@@ -175,16 +167,11 @@ public final class SourceLookup {
       state = current(false).state();
     }
     long floor = waits ? log.logged() : log.applied();
-    return new Current(
-        state,
-        floor > 0 ? Map.of(table, floor) : Map.of(),
-        found.hasPrefixed() ? Set.of(table) : Set.of());
+    return new Current(state, floor > 0 ? Map.of(table, floor) : Map.of(), Set.of());
   }
 
-  private Map<String, Long> awaitTables(Consumer<Warning> ofViews)
-      throws SqlFailure, InterruptedException {
+  private SourceTables tablesBehind(SourceWait views) throws SqlFailure, InterruptedException {
     SourceTables tables = SourceTables.of(source, sql, host);
-    return (ofViews == null ? tables : tables.afterRefresh(sql, host, ofViews))
-        .awaitApplied(sql, host);
+    return views == null ? tables : tables.afterRefresh(views);
   }
 }

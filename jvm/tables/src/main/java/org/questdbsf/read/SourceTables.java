@@ -6,10 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalMetadata;
@@ -20,8 +18,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.sqltext.QueryText;
 import org.questdbsf.sqltext.StoredQuery;
 import org.questdbsf.swap.SwapNames;
-import org.questdbsf.views.LenientWait;
-import org.questdbsf.views.ViewList;
 
 /** The tables behind a {@link ReadSource}, through all its views, as a server has listed them. */
 public final class SourceTables {
@@ -54,6 +50,8 @@ public final class SourceTables {
 
   /** The materialized views among the names. */
   private final Set<String> materialized = new TreeSet<>();
+
+  private Set<String> bases = Set.of();
 
   private SourceTables() {}
 
@@ -134,17 +132,24 @@ public final class SourceTables {
   }
 
   /**
-   * Waits for the refreshes of the materialized views, and warns of those that stay behind.
+   * Waits for the refreshes of the materialized views.
    *
    * @return the same tables, as they are then
+   * @throws SfException TABLE_SUSPENDED
    */
-  public SourceTables afterRefresh(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnings)
-      throws SqlFailure, InterruptedException {
+  public SourceTables afterRefresh(SourceWait wait) throws SqlFailure, InterruptedException {
     if (materialized.isEmpty()) {
       return this;
     }
-    new LenientWait(sql, host, warnings).await(ViewList.ifAllowed(sql, host), materialized);
-    return of(names(), sql, host);
+    Set<String> found = wait.await(materialized);
+    SourceTables now = of(names(), wait.sql(), wait.host());
+    now.bases = found;
+    return now;
+  }
+
+  /** What the materialized views are computed from; known only {@link #afterRefresh}. */
+  Set<String> bases() {
+    return bases;
   }
 
   /** As floors (see {@link CursorSettings}), the last transaction that each table has shown. */
@@ -168,14 +173,9 @@ public final class SourceTables {
     return logged;
   }
 
-  /** Those that have temporary tables of a staged write, which may be unfinished. */
-  public Set<String> staged() {
-    return logged.keySet().stream().filter(this::hasTemporaryTables).collect(Collectors.toSet());
-  }
-
-  private boolean hasTemporaryTables(String table) {
-    String prefix = Names.fold(SwapNames.prefix(table));
-    return temporary.stream().anyMatch(name -> name.startsWith(prefix));
+  /** The temporary tables of all staged writes on the server, in lower case. */
+  public Set<String> temporary() {
+    return temporary;
   }
 
   private static String listOf(Set<String> names) {

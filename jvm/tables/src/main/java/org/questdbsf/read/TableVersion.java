@@ -4,7 +4,6 @@ import java.io.Serializable;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlResult;
-import org.questdbsf.swap.SwapNames;
 
 /**
  * Which table has a name, and how many transactions its log has and has applied; -1 without a log.
@@ -14,15 +13,10 @@ import org.questdbsf.swap.SwapNames;
 public record TableVersion(String identity, long applied, long logged) implements Serializable {
   static final TableVersion NONE = new TableVersion("", -1, -1);
 
-  /** Each text of {@link #queryWithOldTables} begins with one of these marks. */
-  static final String OWN_TABLE = "own ";
-
-  private static final String OLD_TABLE = "old ";
-
   private static final String QUERY =
-      "SELECT concat(%s"
+      "SELECT concat("
           + WalMetadata.JOINED_POSITION
-          + ", ' ', directoryName, id) version FROM tables() t "
+          + ", ' ', directoryName, id%s) version FROM tables() t "
           + WalMetadata.JOIN
           + " WHERE %s";
 
@@ -31,17 +25,12 @@ public record TableVersion(String identity, long applied, long logged) implement
     return QUERY.formatted("", hasName(table));
   }
 
-  /** As {@link #query}, with a further text for each table that a swap has moved aside. */
-  static String queryWithOldTables(String table) {
-    String mark =
-        "CASE WHEN %s THEN '%s' ELSE '%s' END, ".formatted(hasName(table), OWN_TABLE, OLD_TABLE);
-    String isOld =
-        "starts_with(lower(table_name), lower(%s)) AND table_name LIKE %s"
-            .formatted(Sql.literal(SwapNames.prefix(table)), Sql.literal("%" + SwapNames.OLD));
-    return QUERY.formatted(mark, "%s OR (%s)".formatted(hasName(table), isOld));
+  /** As {@link #query}, with more at the end of the text, and for further tables. */
+  static String query(String table, String moreArguments, String orCondition) {
+    return QUERY.formatted(", " + moreArguments, hasName(table) + " OR (" + orCondition + ")");
   }
 
-  private static String hasName(String table) {
+  static String hasName(String table) {
     return "lower(table_name) = lower(%s)".formatted(Sql.literal(table));
   }
 

@@ -13,11 +13,15 @@
  * org.questdbsf.read.SwapRetry} repeats a step of planning or a query that an overwrite has made
  * fail.
  *
+ * <p>A read returns current and complete rows, or fails: {@link org.questdbsf.read.SourceWait}
+ * waits for views, and a {@code ReadGuard} keeps each query out of a rewrite of its {@link
+ * org.questdbsf.read.Watched} rows, by the claims in a {@code NameLookup}.
+ *
  * <p>Pushdown: for a {@link org.questdbsf.read.ServerColumn}, {@link org.questdbsf.read.Conditions}
  * writes the {@code Translation} of a filter, and {@code AggregateSql} a function. {@link
  * org.questdbsf.read.ExactConditions} and {@code ExactFloats} add the forms for removing rows.
  *
- * <p>Must not depend on: anything that only writes use.
+ * <p>Must not depend on: anything that only writes use. Of staged writes, it knows the claims.
  */
 @org.questdbsf.Internal
 package org.questdbsf.read;

@@ -85,14 +85,20 @@ public final class StatementRun {
   private StatementResult run() {
     ServerTables primary = new ServerChoice(null, null).among(servers);
     StatementViews views = new StatementViews(statement, warnings);
+    StatementSources sources = new StatementSources(statement, warnings);
     Answer answer =
         primary.run(
             (patient, host) -> {
               if (waitsForWal) {
-                new StatementSources(statement, warnings).await(patient, host, views);
+                sources.await(patient, host, views);
               }
               new StatementHazards(statement, patient, host, warnings).check();
-              return send(host);
+              Answer sent = send(host);
+              while (sources.mustRepeat(patient, host, sent.result)) {
+                sources.await(patient, host, views);
+                sent = send(host);
+              }
+              return sent;
             });
     boolean isApplied = true;
     for (LoggedChange change : answer.changes) {

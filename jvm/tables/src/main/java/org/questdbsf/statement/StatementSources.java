@@ -4,25 +4,28 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
-import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.read.SourceTables;
+import org.questdbsf.read.SourceWait;
+import org.questdbsf.read.Watched;
+import org.questdbsf.staged.recovery.RewriteWatch;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
-import org.questdbsf.views.CatchUp;
-import org.questdbsf.views.Lag;
 import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.ViewList;
 
-/** Lets a statement see the earlier ones: waits for the tables and views that it reads. */
-record StatementSources(StatementText statement, Consumer<Warning> warnings) {
+/**
+ * Waits until the tables and views that a statement reads are current and complete, or rejects the
+ * statement. For one thread.
+ */
+final class StatementSources {
   /** QuestDB lets a query omit {@code SELECT * FROM}, so any other word may begin one. */
   private static final Set<String> COMMANDS =
       Set.of(
@@ -52,17 +55,31 @@ record StatementSources(StatementText statement, Consumer<Warning> warnings) {
 
   private static final Pattern NO_ROWS = Pattern.compile(" limit 0( \\)|$)");
 
+  /** The copy that saves a stopped view's rows before a refresh; see {@code ViewRestart}. */
+  private static final Pattern ADVISED_COPY =
+      Pattern.compile("create table [^(]*copy[^(]* as \\( select \\* from [^()]+ \\)");
+
+  private final StatementText statement;
+  private final Consumer<Warning> warnings;
+
+  private RewriteWatch rewrites; // null unless the statement reads rows
+  private int repeats;
+
+  StatementSources(StatementText statement, Consumer<Warning> warnings) {
+    this.statement = statement;
+    this.warnings = warnings;
+  }
+
   /**
    * Call this before the statement is sent. Costs one request if it reads only current tables.
    *
-   * @throws SfException QUERY_FAILED if it would copy rows from a table that is only slow
+   * @throws SfException TABLE_SUSPENDED if it would miss rows
    */
   void await(SqlOverHttp sql, Endpoint host, StatementViews views)
       throws SqlFailure, InterruptedException {
-    List<Lag> slow = List.of();
     try {
       if (hasSources()) {
-        slow = awaitOrFindSlow(sql, host);
+        awaitSources(sql, host);
       } else if (views.removesRows()) { // it misses the rows that a rewrite has yet to restore
         UnfinishedRewrite.warningsOfMany(sql, host, statement.loggedIn()).forEach(warnings);
       }
@@ -74,45 +91,74 @@ record StatementSources(StatementText statement, Consumer<Warning> warnings) {
         warnOfFailedLookup(e.describe());
       }
     } catch (SfException e) {
+      if (e.code() == ErrorCode.TABLE_SUSPENDED) {
+        throw new SfException(e.code(), "the statement was not sent, because " + e.detail());
+      }
       warnOfFailedLookup(e.detail());
-    }
-    if (!slow.isEmpty()) {
-      throw new SfException(
-          ErrorCode.QUERY_FAILED,
-          ("the statement was not sent, because it would miss rows, and %s has shown no progress"
-                  + " for a minute. %s Run the statement again later. To copy only the rows that"
-                  + " are visible now, set wait_for_wal=off.")
-              .formatted(host, slow.stream().map(Lag::message).collect(Collectors.joining(" "))));
     }
   }
 
-  /** Returns the lags that must keep the statement from being sent, or else warns of all. */
-  private List<Lag> awaitOrFindSlow(SqlOverHttp sql, Endpoint host)
+  /**
+   * Whether a query must run again, because an overwrite or a DELETE has begun beside it.
+   *
+   * @throws SfException READ_INTERRUPTED if that has happened too often
+   */
+  boolean mustRepeat(SqlOverHttp sql, Endpoint host, SqlResult result)
+      throws SqlFailure, InterruptedException {
+    boolean isInDoubt =
+        rewrites != null
+            && isQuery()
+            && !result.columns().isEmpty()
+            && rewrites.mayHaveMissedRows(sql, host);
+    if (isInDoubt && repeats++ == RewriteWatch.MAX_REPEATS) {
+      throw RewriteWatch.overtaken();
+    }
+    return isInDoubt;
+  }
+
+  private void awaitSources(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
     String query = statement.sent().replaceFirst("(?i)^\\s*+copy\\b", "");
     SourceTables sources = SourceTables.ofStatement(query, sql, host);
-    UnfinishedRewrite.warningsOfMany(sql, host, List.copyOf(sources.staged())).forEach(warnings);
     ViewList views =
         sources.materialized().isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
-    LenientWait lenient = new LenientWait(sql, host, warnings);
-    if (copiesRows() ? copiesNothing(sql, host) : onlyDefines()) {
-      lenient.awaitUnread(views, sources.inDoubt(), () -> false);
-      return List.of();
+    if (copiesRows() ? copiesNothing(sql, host) : onlyDefines() || statement.beginsWith("show")) {
+      new LenientWait(sql, host, warnings).awaitUnread(views, sources.inDoubt(), () -> false);
+      return;
     }
-    if (!copiesRows()) {
-      lenient.await(views, sources.inDoubt());
-      return List.of();
+    try {
+      awaitRows(new SourceWait(sql, host, () -> {}), sources, views);
+    } catch (SfException e) {
+      boolean savesView =
+          !sources.materialized().isEmpty()
+              && ADVISED_COPY.matcher(String.join(" ", statement.normalized())).matches();
+      if (e.code() != ErrorCode.TABLE_SUSPENDED || !savesView) {
+        throw e;
+      }
+      warnings.accept(
+          new Warning(
+              WarningCode.CHANGES_PENDING,
+              "Materialized view '%s' is not current, so its copy lacks the latest changes."
+                  .formatted(String.join("', '", sources.materialized()))));
     }
-    List<Lag> lags =
-        new CatchUp(sql, host, views, sources.inDoubt())
-            .await((positions, idle) -> idle.millis() >= ServerTables.TIMEOUT_MILLIS);
-    List<Lag> slow = lags.stream().filter(lag -> lag.cause() == Lag.Cause.SLOW).toList();
-    // A view may never catch up: QuestDB can stop one and still list it as valid.
-    if (slow.stream().allMatch(lag -> views.find(lag.name()).isPresent())) {
-      lenient.warnOf(lags, views);
-      return List.of();
+  }
+
+  private void awaitRows(SourceWait wait, SourceTables sources, ViewList views)
+      throws SqlFailure, InterruptedException {
+    Set<String> bases = wait.await(views, sources.inDoubt());
+    rewrites = Watched.of(sources, bases).rewrites(wait.cancellation());
+    if (!isQuery() || repeats > 0) {
+      rewrites.awaitAllClaims();
     }
-    return slow;
+    // After a wait, the listing of the temporary tables is outdated.
+    boolean mayHaveClaims = !sources.inDoubt().isEmpty() || rewrites.concerns(sources.temporary());
+    while (mayHaveClaims && rewrites.await(wait.sql(), wait.host()) && !bases.isEmpty()) {
+      wait.await(sources.materialized());
+    }
+  }
+
+  private boolean isQuery() {
+    return !COMMANDS.contains(statement.outerNames().get(0)) && statement.loggedIn().isEmpty();
   }
 
   /** The SELECT of a view's definition is stored, and the view follows its sources later. */

@@ -95,6 +95,11 @@ public final class CatchUp {
     return List.copyOf(lags.values());
   }
 
+  /** Whether the last listing shows a refresh of an awaited view that has not ended. */
+  public boolean isRefreshing() {
+    return views.withBases(wanted).stream().anyMatch(MaterializedView::isRefreshing);
+  }
+
   /**
    * Lists the views again, and returns whether one must be awaited from the start. A full refresh
    * empties a view through its WAL, so that goal may have been reached after an outdated listing.

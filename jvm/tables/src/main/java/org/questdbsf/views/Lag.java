@@ -12,10 +12,9 @@ public record Lag(String name, Cause cause, String message) {
   Warning warning() {
     WarningCode code =
         switch (cause) {
-          case SLOW -> WarningCode.CHANGES_PENDING;
+          case SLOW, NOT_DUE -> WarningCode.CHANGES_PENDING;
           case SUSPENDED -> WarningCode.WAL_SUSPENDED;
           case INVALID -> WarningCode.VIEW_INVALID;
-          case NOT_DUE -> WarningCode.VIEW_REFRESH_NOT_DUE;
         };
     return new Warning(code, message);
   }

@@ -2,8 +2,6 @@ package org.questdbsf.views;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -12,41 +10,19 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.LruMap;
-import org.questdbsf.runtime.Wait;
 
 /**
- * A {@link CatchUp} that ends after a minute without progress, and then only warns.
- *
- * <p>A wait that finds the same standstill as one that has just given up ends at once. Otherwise a
- * stream that reads a stuck view would lose a minute in each micro-batch.
+ * A {@link CatchUp} for tables and views whose rows the job does not read. It ends after a minute
+ * without progress, and then only warns.
  */
 public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnings) {
-  private static final long PATIENCE_MILLIS = ServerTables.TIMEOUT_MILLIS;
-
-  /** When a wait last gave up at each set of positions, in clock nanoseconds. */
-  private record Standstills(Map<Object, Long> lastSeen) {
-    Standstills() {
-      this(new LruMap<>(256));
-    }
-  }
-
-  /** Waits as {@link CatchUp} describes, and warns of each lag that it returns. */
-  public List<Lag> await(ViewList views, Collection<String> names)
-      throws SqlFailure, InterruptedException {
-    List<Lag> lags = awaitSilently(views, names, () -> false);
-    warnOf(lags, views);
-    return lags;
-  }
-
-  /**
-   * As {@link #await}, for views that the job neither reads nor requires. One that lags by design
-   * causes no warning, which is left to its next read.
-   */
+  /** Waits, and warns of each lag that it returns, unless the view lags by design. */
   public List<Lag> awaitUnread(ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
       throws SqlFailure, InterruptedException {
     List<Lag> lags = awaitSilently(views, names, isTimeOver);
-    warnOf(lags.stream().filter(lag -> lag.cause() != Lag.Cause.NOT_DUE).toList(), views);
+    lags.stream()
+        .filter(lag -> lag.cause() != Lag.Cause.NOT_DUE)
+        .forEach(lag -> warnings.accept(lag.warning()));
     return lags;
   }
 
@@ -66,37 +42,13 @@ public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<Warning> warn
         .forEach(lag -> warnings.accept(lag.warning()));
   }
 
-  /** Leaves the warnings to the caller, so that none that is given once is used up. */
+  /** Leaves the warnings to the caller. */
   public List<Lag> awaitSilently(
       ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
       throws SqlFailure, InterruptedException {
     return new CatchUp(sql, host, views, names)
-        .await((positions, since) -> isStandstill(positions, since) || isTimeOver.getAsBoolean());
-  }
-
-  private boolean isStandstill(Object positions, Wait sinceProgress) {
-    Standstills known = sql.server().host(host).part(Standstills.class, Standstills::new);
-    long now = sql.context().clock().nanoTime();
-    synchronized (known.lastSeen) {
-      Long last = known.lastSeen.get(positions);
-      boolean isRecent =
-          last != null && TimeUnit.NANOSECONDS.toMillis(now - last) < PATIENCE_MILLIS;
-      if (isRecent || sinceProgress.millis() >= PATIENCE_MILLIS) {
-        known.lastSeen.put(positions, now);
-        return true;
-      }
-      return false;
-    }
-  }
-
-  /** A view that lags by design is named once between two of its refreshes. */
-  public void warnOf(List<Lag> lags, ViewList views) {
-    for (Lag lag : lags) {
-      Object state = List.of(host, lag, views.find(lag.name()).map(MaterializedView::lastFinish));
-      if (lag.cause() != Lag.Cause.NOT_DUE
-          || sql.context().warnOnce().isFirst(LenientWait.class, state)) {
-        warnings.accept(lag.warning());
-      }
-    }
+        .await(
+            (positions, idle) ->
+                idle.millis() >= ServerTables.TIMEOUT_MILLIS || isTimeOver.getAsBoolean());
   }
 }

@@ -73,6 +73,12 @@ public record MaterializedView(
             (Long) row.get(11)));
   }
 
+  /** The server writes both times in one format, which sorts as text. */
+  boolean isRefreshing() {
+    return lastStart != null
+        && (lastFinish == null || lastStart.toString().compareTo(lastFinish.toString()) > 0);
+  }
+
   /** Whether its query has a join, or filters by a subquery. */
   public boolean mayJoin() {
     return OTHER_TABLE.matcher(sql).find();

@@ -30,7 +30,7 @@ public record RequestedRefresh(MaterializedView before, long goal, boolean isFul
     if (base == null) {
       return Optional.empty();
     }
-    new LenientWait(sql, host, warnings).await(views, List.of(base));
+    new LenientWait(sql, host, warnings).awaitUnread(views, List.of(base), () -> false);
     WalMetadata.Status log = status(sql, host, base);
     long goal = log == null ? 0 : log.applied();
     return ViewList.of(sql, host).find(name).map(view -> new RequestedRefresh(view, goal, isFull));

@@ -77,13 +77,6 @@ public final class ViewFaults {
                         .formatted(view.name(), length.zone())));
   }
 
-  /** For a read that does not wait: the invalid ones among these views and their bases. */
-  public static List<Warning> behindViews(SqlOverHttp sql, Endpoint host, Collection<String> views)
-      throws SqlFailure, InterruptedException {
-    ViewList all = views.isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
-    return invalid(sql, host, all.withBases(views));
-  }
-
   static List<Warning> invalid(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
       throws InterruptedException {
     List<Warning> warnings = new ArrayList<>();

@@ -6,8 +6,8 @@
  *   <li>{@link org.questdbsf.views.ViewList} has a server's views and their chains. {@code
  *       BucketLength} parses a view's query. {@code KnownViews} remembers the last list.
  *   <li>{@link org.questdbsf.views.CatchUp} is the rule for visibility: it waits for tables and
- *       views, and returns a {@code Lag} for each that stays behind. {@code LenientWait} turns
- *       those into warnings. {@code RequestedRefresh} waits for a user's REFRESH.
+ *       views, and returns a {@code Lag} for each that stays behind. A read fails with it, and
+ *       {@code LenientWait} warns. {@code RequestedRefresh} waits for a user's REFRESH.
  *   <li>{@code ViewStops} finds the views that a statement has stopped or left wrong, and {@code
  *       ViewWatch} those that do not follow a stream or an append. A {@code Horizon} says which
  *       rows are too old for a view, from its REFRESH LIMIT or a {@code Retention}. A {@code

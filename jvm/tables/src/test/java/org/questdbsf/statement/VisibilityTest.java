@@ -2,8 +2,10 @@ package org.questdbsf.statement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.Arrays;
 import java.util.Collections;
@@ -19,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
@@ -29,7 +32,7 @@ import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.views.ShortTtl;
 
-/** A statement sees what the server had acknowledged, or warns. In SQL, {} is the table. */
+/** A statement sees what the server had acknowledged, or fails. In SQL, {} is the table. */
 class VisibilityTest extends WithTestServer {
   private static final String POLL = "SELECT name, suspended, writerTxn";
 
@@ -100,6 +103,16 @@ class VisibilityTest extends WithTestServer {
     warnings.clear();
   }
 
+  /** Asserts that a statement is rejected with these facts, and returns the message. */
+  private String assertRejected(String statement, String... facts) {
+    SfException error = assertThrows(SfException.class, () -> run(statement));
+    assertEquals(ErrorCode.TABLE_SUSPENDED, error.code(), error::getMessage);
+    for (String fact : facts) {
+      assertTrue(error.detail().contains(fact.replace("{}", table)), error::getMessage);
+    }
+    return error.detail();
+  }
+
   private void pasteAdvice() {
     List<Warning> given = List.copyOf(warnings);
     given.forEach(one -> List.of(one.message().split("run: ")[1].split("; ")).forEach(this::run));
@@ -140,9 +153,7 @@ class VisibilityTest extends WithTestServer {
     server.awaitApplied(table);
     hold("TABLE {}", 25, this::addRow);
     addRow();
-    String message = assertThrows(SfException.class, () -> run(copy)).getMessage();
-    assertTrue(
-        message.contains("'" + table + "'") && message.contains("wait_for_wal=off"), message);
+    assertRejected(copy, "'{}'", "wait_for_wal=off");
     assertTrue(gateway.statements.stream().allMatch(sent -> sent.contains("query=SELECT")));
     waits = false;
     run(copy);
@@ -232,65 +243,73 @@ class VisibilityTest extends WithTestServer {
   }
 
   @Test
-  void aViewThatStaysBehindIsCopiedWithAWarning() {
+  void aViewThatStaysBehindIsReadOnlyByTheAdvisedCopy() {
     createView("_v", "", "", "1h");
     assertEquals(1L, sumOf("_v"));
     hold("MATERIALIZED VIEW {}_v", 25, () -> {});
     addRow();
     server.awaitApplied(table);
-    run("CREATE TABLE {}_new AS (SELECT * FROM {}_v)");
-    assertWarnings(WarningCode.CHANGES_PENDING, "'{}_v' has not yet been refreshed");
-    assertEquals(1L, sumOf("_new"));
+    assertRejected("CREATE TABLE {}_new AS (SELECT * FROM {}_v)", "has not yet been refreshed");
+    run("CREATE TABLE {}_copy AS (SELECT * FROM {}_v)");
+    assertWarnings(WarningCode.CHANGES_PENDING, "'{}_v' is not current");
+    assertEquals(1L, sumOf("_copy"));
   }
 
-  @Test
-  void aQueryWarnsAfterAMinuteAndTheNextDoesNotWaitAgain() {
+  @ParameterizedTest
+  @CsvSource({"2000, 4", "9999, 25"})
+  void aQueryFailsAfterAMinuteOrAfterTenOfARunningRefresh(int startYear, int expectedPolls) {
     createView("_v", "", "", "1h");
     assertEquals(1L, sumOf("_v"));
     hold("TABLE {}", 25, () -> {});
+    String start = "'%s-01-01'::timestamp started".formatted(startYear);
+    gateway.restate =
+        query ->
+            query
+                .replace(", suspended,", ", false,")
+                .replace("last_refresh_start_timestamp", start);
     addRow();
-    for (int expectedPolls : new int[] {4, 1}) {
-      assertEquals(1L, sumOf("_v"));
-      assertEquals(expectedPolls, polls.getAndSet(0));
-      assertWarnings(WarningCode.CHANGES_PENDING, "Table '{}'", "'{}_v' is behind");
-    }
+    assertRejected("{}_v", "Table '{}'", "'{}_v' is behind");
+    assertEquals(expectedPolls, polls.get());
   }
 
   @Test
-  void aSuspendedTableIsNamedAndNotAwaited() {
+  void aSuspendedTableFailsItsReadsButNotItsDiagnosis() {
     createView("_v", "", "", "1h");
     assertEquals(1L, sumOf("_v"));
     sql("ALTER TABLE {} SUSPEND WAL");
     assertEquals(1L, sumOf(""));
     assertEquals(List.of(), warnings);
     addRow();
-    run("CREATE TABLE {}_copy AS ({}_v)");
-    assertWarnings(WarningCode.WAL_SUSPENDED, "Table '{}'", "'{}_v' is behind");
+    assertRejected("CREATE TABLE {}_new AS ({}_v)", "Table '{}' is suspended", "'{}_v' is behind");
+    String advice = assertRejected("SELECT count() FROM {}").split("then run ")[1];
+    assertEquals(1, run("SHOW PARTITIONS FROM {}").size());
+    run(advice.substring(0, advice.length() - 1));
+    assertEquals(2L, sumOf("_v"));
+  }
+
+  @Test
+  void anInvalidViewFailsItsReadsUntilTheAdviceIsPasted() throws InterruptedException {
+    createView("_v", "", "", "1h");
+    assertEquals(1L, sumOf("_v"));
+    sql("RENAME TABLE {} TO {}_old");
+    sql("CREATE TABLE {} AS (SELECT ts, 5L v FROM {}_old) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    String status = "SELECT view_status FROM materialized_views() WHERE view_name = '{}_v'";
+    assertTrueEventually(() -> run(status).get(0).contains("invalid"), "it stops");
+    String advice = assertRejected("{}_v", "'{}_v' is invalid").split("run: ")[1];
+    List.of(advice.split("; ")).forEach(this::run);
+    assertEquals(5L, sumOf("_v"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"MANUAL DEFERRED", "EVERY 1h DEFERRED", "IMMEDIATE DEFERRED"})
-  void aViewThatIsNotDueIsNamedOnceAndItsRefreshIsAwaited(String when) {
+  void aViewThatIsNotDueIsReadAsItIsAndItsRefreshIsAwaited(String when) {
     server.awaitApplied(table);
     createView("_v", "REFRESH " + when, "", "1h");
-    sumOf("_v");
-    sumOf("_v");
-    assertEquals(1, warnings.size(), warnings::toString);
+    assertNull(sumOf("_v"));
     addRow();
-    pasteAdvice();
+    run("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL");
     assertEquals(2L, sumOf("_v"));
     assertEquals(List.of(), warnings);
-  }
-
-  @Test
-  void aStatementBeforeAReadDoesNotUseUpItsWarning() {
-    createView("_v", "REFRESH MANUAL DEFERRED", "", "1h");
-    gateway.rewrite = this::skipTime;
-    run("ALTER TABLE {} RESUME WAL");
-    run("CREATE TABLE {}_empty AS (SELECT * FROM {}_v LIMIT 0)");
-    assertEquals(List.of(), warnings);
-    sumOf("_v");
-    assertWarnings(WarningCode.VIEW_REFRESH_NOT_DUE, "'{}_v'");
   }
 
   /** Shortens the wait for a verdict that does not come. */
@@ -308,10 +327,11 @@ class VisibilityTest extends WithTestServer {
     assertEquals(List.of(), warnings);
     sql("ALTER MATERIALIZED VIEW {}_v SUSPEND WAL");
     for (String statement :
-        List.of("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL", "{}_v", "UPDATE {} SET v = 2")) {
+        List.of("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL", "UPDATE {} SET v = 2")) {
       run(statement);
       assertWarnings(WarningCode.WAL_SUSPENDED, "'{}_v' is suspended");
     }
+    assertRejected("{}_v", "'{}_v' is suspended");
   }
 
   @Test
@@ -339,6 +359,7 @@ class VisibilityTest extends WithTestServer {
     run("ALTER TABLE {} ALTER COLUMN v TYPE " + type);
     assertTrue(warnings.get(0).message().contains("for its LONG column 'v'"), warnings::toString);
     pasteAdvice();
+    waits = false;
     assertEquals(1L, sumOf("_v"));
   }
 
@@ -428,15 +449,6 @@ class VisibilityTest extends WithTestServer {
           return null;
         };
     assertEquals(List.of(2L, List.of()), List.of(sumOf("_v"), warnings));
-  }
-
-  @Test
-  void aManualViewThatIsBehindItsHiddenBaseIsNamed() {
-    server.awaitApplied(table);
-    createView("_v", "REFRESH MANUAL DEFERRED", "", "1h");
-    gateway.restate = this::withoutBase;
-    sumOf("_v");
-    assertWarnings(WarningCode.VIEW_REFRESH_NOT_DUE, "'{}_v'");
   }
 
   @Test

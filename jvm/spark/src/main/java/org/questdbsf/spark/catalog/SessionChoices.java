@@ -19,7 +19,7 @@ final class SessionChoices {
 
   private static final Set<String> KEYS =
       Stream.concat(
-              Stream.of(ReadOption.NANOS.key()),
+              Stream.of(ReadOption.NANOS.key(), ReadOption.WAIT_FOR_WAL.key()),
               Stream.of(
                       SfOption.ALLOW,
                       SfOption.COLUMN_TYPES,

@@ -39,9 +39,9 @@ public enum ReadOption {
   WAIT_FOR_WAL(
       bool(),
       "on",
-      "Wait until all acknowledged rows are visible, also in materialized views. A read fails if"
-          + " its table is suspended. off: read the rows that are currently visible. Also applies"
-          + " to execute."),
+      "Wait for all acknowledged rows, also in materialized views, and for a running overwrite or"
+          + " DELETE. A read fails if its rows would be incomplete or outdated. off: read the rows"
+          + " that are currently visible. Also applies to execute."),
   MAX_BATCH_ROWS(
       ints(1, 1 << 20),
       "16384",
@@ -52,8 +52,8 @@ public enum ReadOption {
       null,
       "Which server in addr to read from. primary: the primary, and fail if there is"
           + " none. replica: a replica, or the primary if no replica responds. any: any"
-          + " server, preferring one that matches zone. Default: the primary, or a replica"
-          + " if the primary is unavailable."),
+          + " server, preferring one that matches zone. Default: the primary, or the only"
+          + " server in addr."),
   ZONE(
       of(STRING),
       null,

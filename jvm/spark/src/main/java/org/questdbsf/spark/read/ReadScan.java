@@ -9,12 +9,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
-import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.expressions.Expressions;
@@ -28,7 +25,6 @@ import org.apache.spark.sql.connector.read.Statistics;
 import org.apache.spark.sql.connector.read.SupportsReportStatistics;
 import org.apache.spark.sql.connector.read.SupportsRuntimeV2Filtering;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.ServerLimits;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
@@ -51,6 +47,7 @@ import org.questdbsf.read.SwapRetry;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.read.Translation;
+import org.questdbsf.read.Watched;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.QuestDbRead;
 import org.questdbsf.spark.internals.Sessions;
@@ -60,7 +57,6 @@ import org.questdbsf.spark.read.ReadTable.Look;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.TimeRanges;
-import org.questdbsf.views.ViewFaults;
 
 /**
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
@@ -82,7 +78,7 @@ public final class ReadScan
   private static final long SIZED_ROWS = 10_000;
 
   /** What the scan has seen; {@code stored} is null if it has one task whatever the table holds. */
-  private record Planned(Look look, RowCensus stored, Map<String, Long> floors) {}
+  private record Planned(Look look, RowCensus stored, Map<String, Long> floors, Watched watched) {}
 
   /**
    * What was pushed.
@@ -249,6 +245,7 @@ public final class ReadScan
             isCut() ? made.look().shape().identity() : null,
             seen(),
             made.floors(),
+            made.watched(),
             false,
             table.raised(this::rowBytes),
             options.maxBatchRows(),
@@ -281,14 +278,8 @@ public final class ReadScan
           SourceLookup.Current current = SourceLookup.current(table.source(), sql, host, false);
           TableDescription now = current.state().table();
           table.checkUnchanged(sql, host, now, used);
-          RewriteCheck.warn(
-              sql, host, current.staged(), warnings(TaskContext.get()::getLocalProperty));
           return now.identity();
         });
-  }
-
-  private Consumer<Warning> warnings(UnaryOperator<String> property) {
-    return ReadWarnings.of(options.ignoredWarnings(), property);
   }
 
   private ReadServers serverOf(Look look) {
@@ -394,25 +385,23 @@ public final class ReadScan
     TableDescription now = look.shape();
     table.checkUnchanged(sql, host, now, used);
     Map<String, Long> floors = new HashMap<>(look.floors());
-    Set<String> staged = look.staged();
-    if (now.kind() != TableDescription.Kind.TABLE) {
+    Watched watched;
+    if (now.kind() == TableDescription.Kind.TABLE) {
+      watched = Watched.ofTable(now.name(), times());
+    } else {
       SourceTables behind = SourceCheck.run(table.source(), sql, host);
       behind.applied().forEach(floors::putIfAbsent);
-      staged = behind.staged();
-      if (!options.on(ReadOption.WAIT_FOR_WAL)) { // a wait has named them
-        ViewFaults.behindViews(sql, host, behind.materialized())
-            .forEach(warnings(spark::getLocalProperty));
-      }
+      watched = Watched.of(behind, look.bases());
     }
-    RewriteCheck.warn(sql, host, staged, warnings(spark::getLocalProperty));
+    watched = options.on(ReadOption.WAIT_FOR_WAL) ? watched : Watched.NOTHING;
     if (now.name() == null || (isOneRow() && !aggregates.hasDoubts()) || filter.keepsNone()) {
-      return new Planned(look, null, floors);
+      return new Planned(look, null, floors, watched);
     }
     if (look.stored() != null) {
-      return new Planned(look, look.stored(), floors);
+      return new Planned(look, look.stored(), floors, watched);
     }
     TableLayout layout = TableLayout.of(sql, host, now.name(), false);
-    return new Planned(look, table.storedRows(options, host, now, layout), floors);
+    return new Planned(look, table.storedRows(options, host, now, layout), floors, watched);
   }
 
   private boolean hasSmallLimit() {

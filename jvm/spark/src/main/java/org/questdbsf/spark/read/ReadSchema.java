@@ -264,7 +264,7 @@ final class ReadSchema {
     String probe =
         "SELECT 1 FROM (SELECT t.%s v FROM %s t LIMIT %s) WHERE v IS NOT NULL AND %s LIMIT 1"
             .formatted(Sql.identifier(column.name()), source.from(), FIRST_ROWS, unfit);
-    ServerTables server = ReadTable.serverOf(options);
+    ServerTables server = ReadTable.schemaServerOf(options);
     return !SwapRetry.run(source, server, () -> server.queryAside(probe)).rows().isEmpty();
   }
 

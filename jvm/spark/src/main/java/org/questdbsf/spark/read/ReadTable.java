@@ -5,9 +5,9 @@ import java.io.UncheckedIOException;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.spark.TaskContext;
@@ -40,6 +40,7 @@ import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.RowCensus;
 import org.questdbsf.read.ServerChoice;
 import org.questdbsf.read.SourceLookup;
+import org.questdbsf.read.SourceWait;
 import org.questdbsf.read.SwapRetry;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
@@ -50,6 +51,7 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.report.ReadWait;
+import org.questdbsf.spark.report.ReadWarning;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
 public final class ReadTable implements SupportsRead, SupportsMetadataColumns, OwnReads.Reader {
@@ -60,7 +62,7 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
    *
    * @param stored null unless it was asked for
    * @param execution the id of the SQL execution that waited for the WAL; null outside of one
-   * @param floors see {@link SourceLookup.Current}, also for {@code staged}
+   * @param floors see {@link SourceLookup.Current}, also for {@code bases}
    */
   record Look(
       Endpoint host,
@@ -68,7 +70,7 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
       RowCensus stored,
       String execution,
       Map<String, Long> floors,
-      Set<String> staged) {}
+      Set<String> bases) {}
 
   private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
@@ -98,7 +100,7 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
             () ->
                 SourceLookup.load(
                     named,
-                    serverOf(asked),
+                    schemaServerOf(asked),
                     asked.on(ReadOption.WAIT_FOR_WAL),
                     asked.usesRecordedTypes()));
     described = loaded.table();
@@ -179,6 +181,13 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
         .among(serversOf(options.connection()));
   }
 
+  /** By default a replica may tell the columns too, because each scan checks them. */
+  static ServerTables schemaServerOf(ReadOptions options) {
+    return options.text(ReadOption.TARGET) == null
+        ? new ServerChoice("any", null).among(serversOf(options.connection()))
+        : serverOf(options);
+  }
+
   /** Runs a step that Spark has called. */
   <T> T raised(Supplier<T> step) {
     try {
@@ -223,12 +232,18 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
    */
   Look look(ReadOptions ofScan, boolean examine) {
     IgnoredWarnings ignored = ofScan.ignoredWarnings();
-    Consumer<Warning> warnings = ReadWarnings.of(ignored, ReadTable::driverProperty);
-    ignored.withoutEffect().forEach(warnings);
-    return ignored.during(() -> look(ofScan, examine, warnings));
+    ignored.withoutEffect().forEach(ignored.filter(ReadTable::warn));
+    return ignored.during(() -> waitAndLook(ofScan, examine));
   }
 
-  private Look look(ReadOptions ofScan, boolean examine, Consumer<Warning> warnings) {
+  /** Sends a warning once for its stream or SQL execution. */
+  private static void warn(Warning warning) {
+    String execution = driverProperty(ReaderFactory.EXECUTION_ID);
+    String id = execution == null ? "read" : "read-" + execution;
+    new ReadWarning(Objects.requireNonNullElse(driverProperty(STREAM_ID), id), warning).send();
+  }
+
+  private Look waitAndLook(ReadOptions ofScan, boolean examine) {
     String execution = driverProperty(ReaderFactory.EXECUTION_ID);
     boolean waits = ofScan.on(ReadOption.WAIT_FOR_WAL);
 
@@ -237,14 +252,14 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
         (sql, host) -> {
           SourceLookup.Current current =
               waits
-                  ? SourceLookup.refreshed(source, sql, host, warnings)
+                  ? SourceLookup.refreshed(source, new SourceWait(sql, host, () -> {}))
                   : SourceLookup.current(source, sql, host, false);
           TableDescription now = shapeOf(current.state().table());
           RowCensus stored =
               examine && now.isOnDisk()
                   ? storedRows(ofScan, host, now, TableLayout.of(sql, host, now.name(), true))
                   : null;
-          return new Look(host, now, stored, execution, current.floors(), current.staged());
+          return new Look(host, now, stored, execution, current.floors(), current.bases());
         });
   }
 

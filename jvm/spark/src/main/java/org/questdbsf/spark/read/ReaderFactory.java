@@ -4,7 +4,6 @@ import java.io.Serializable;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.read.InputPartition;
@@ -13,13 +12,13 @@ import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.PlainErrors;
-import org.questdbsf.error.Warning;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ScanRuns;
 import org.questdbsf.read.SourceTables;
+import org.questdbsf.read.SourceWait;
 import org.questdbsf.runtime.IgnoredWarnings;
 import org.questdbsf.spark.internals.QuestDbRead;
 
@@ -72,9 +71,7 @@ record ReaderFactory(
     ReadPartition range = (ReadPartition) partition;
     ScanRuns shared = oneOfMany ? ScanRuns.find(runs).orElse(null) : null;
     if (waits && !oneOfMany) {
-      floors = lookAgain(servers, task);
-    } else if (waits && shared == null && range.rows().lower() == null) {
-      lookAgain(servers, task); // the first task warns for all; local tasks look when they join
+      floors = lookAgain(servers);
     }
     CursorSettings own = fresh ? settings : settings.later(waits && oneOfMany, floors);
     ScanRuns.Run run =
@@ -85,17 +82,13 @@ record ReaderFactory(
   }
 
   /** Does what the driver did when it planned the scan, and returns the floors. */
-  private Map<String, Long> lookAgain(ReadServers servers, TaskContext task) {
-    Consumer<Warning> warnings = ReadWarnings.of(ignored, task::getLocalProperty);
+  private Map<String, Long> lookAgain(ReadServers servers) {
     return servers
         .tables()
         .run(
             (sql, host) -> {
-              SourceTables behind =
-                  SourceTables.of(source, sql, host).afterRefresh(sql, host, warnings);
-              Map<String, Long> floors = behind.awaitApplied(sql, host);
-              RewriteCheck.warn(sql, host, behind.staged(), warnings);
-              return floors;
+              SourceWait wait = new SourceWait(sql, host, servers.retry().cancellation());
+              return SourceTables.of(source, sql, host).afterRefresh(wait).awaitApplied(sql, host);
             });
   }
 

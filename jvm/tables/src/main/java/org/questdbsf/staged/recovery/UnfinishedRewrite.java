@@ -21,6 +21,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.swap.SwapNames;
@@ -90,6 +91,36 @@ public final class UnfinishedRewrite {
     return warnings;
   }
 
+  /**
+   * Describes the gap of a dead write, if the table really lacks rows of these times. The write may
+   * have died before its drop or after its insert, and a user may have restored the rows.
+   */
+  static Optional<String> missingIn(StagingSql db, StagingTables deadWrite, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(deadWrite.target()).orElse(null);
+    for (Begun write : table == null ? List.<Begun>of() : begunWrites(db, table)) {
+      Claim claim = write.claim;
+      if (!claim.rows().staging().equals(deadWrite.staging())
+          || !times.overlaps(claim.isRewrite() ? claim.rewritten() : claim.times())) {
+        continue;
+      }
+      if (!claim.isRewrite()) {
+        TimeRanges unexpired = claim.times().minus(new Partitions(db, table).expired());
+        return times.overlaps(unexpired)
+            ? ofWholePartitions(db, table, claim).map(Warning::message)
+            : Optional.empty();
+      }
+      SurvivorRecovery recovery = SurvivorRecovery.of(db, table, claim, null).orElse(null);
+      SurvivorRecovery.Verdict verdict = recovery == null ? null : recovery.inspect();
+      if (verdict != null && (verdict.canInsert() || verdict.gap() != null)) {
+        Gap gap =
+            verdict.canInsert() || claim.isSuperseded() ? gapOf(db, table, write) : verdict.gap();
+        return Optional.of(gap.warning().message()).filter(text -> gap.times().overlaps(times));
+      }
+    }
+    return Optional.empty();
+  }
+
   /** Whether another table has a row in a partition of this one that is being rewritten. */
   public static boolean overlaps(
       SqlOverHttp sql, Endpoint host, TableDescription table, String other)
@@ -130,7 +161,7 @@ public final class UnfinishedRewrite {
                     table.name(),
                     claim.times(),
                     claim.rows().staging(),
-                    wereLeftOut ? " This warning repeats while that table exists." : "")));
+                    wereLeftOut ? " This message repeats while that table exists." : "")));
   }
 
   /** Counts the rows of only the first and the last time, because each read asks. */

@@ -10,7 +10,8 @@
  *   <li>What it cannot restore is a {@code Gap}, whose messages show a {@code RestoreStatement}.
  *       {@code Gaps} decides whether a write fails or warns.
  *   <li>{@code SwapRecovery} gives a table its name back.
- *   <li>{@code UnfinishedRewrite} tells reads, streams and appends that rows may be missing.
+ *   <li>{@code UnfinishedRewrite} tells streams and appends that rows may be missing, and a {@code
+ *       RewriteWatch} keeps reads out of such a gap.
  * </ul>
  */
 @org.questdbsf.Internal
