@@ -66,9 +66,11 @@ class ModulesTest {
   }
 
   @Test
-  void readsAndStagedWritesAreApart() {
+  void readsOnlyWatchStagedWrites() {
     assertUses(
-        "", TABLES.that(resideInAPackage("..read")), TABLES.that(resideInAPackage("..staged..")));
+        "staged.recovery.RewriteWatch staged.server.TimeRanges",
+        TABLES.that(resideInAPackage("..read")),
+        TABLES.that(resideInAPackage("..staged..")));
     assertUses(
         "", TABLES.that(resideInAPackage("..staged..")), TABLES.that(resideInAPackage("..read")));
     slices().matching(ROOT + "(**)").should().beFreeOfCycles().check(TABLES);

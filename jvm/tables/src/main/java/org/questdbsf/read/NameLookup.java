@@ -6,7 +6,6 @@ import java.util.Set;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.swap.SwapNames;
 
 /**
@@ -26,7 +25,7 @@ record NameLookup(TableVersion version, boolean mayBeSwapping, Set<String> claim
         name.formatted(TableVersion.hasName(table)),
         isTemporary.formatted(
             Sql.literal(SwapNames.STAGING),
-            Sql.literal(SwapNames.OLD + "$|" + StagingTables.CLAIM_SUFFIX)));
+            Sql.literal(SwapNames.OLD + "$|" + SwapNames.CLAIM_PATTERN)));
   }
 
   static NameLookup bySql(String table, ServerTables server) {

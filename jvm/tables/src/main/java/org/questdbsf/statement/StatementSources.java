@@ -19,6 +19,7 @@ import org.questdbsf.read.Watched;
 import org.questdbsf.staged.recovery.RewriteWatch;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.views.LenientWait;
+import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
 
 /**
@@ -129,8 +130,10 @@ final class StatementSources {
     try {
       awaitRows(new SourceWait(sql, host, () -> {}), sources, views);
     } catch (SfException e) {
+      MaterializedView view =
+          sources.materialized().stream().findAny().flatMap(views::find).orElse(null);
       boolean savesView =
-          !sources.materialized().isEmpty()
+          view != null
               && ADVISED_COPY.matcher(String.join(" ", statement.normalized())).matches();
       if (e.code() != ErrorCode.TABLE_SUSPENDED || !savesView) {
         throw e;
@@ -139,7 +142,7 @@ final class StatementSources {
           new Warning(
               WarningCode.CHANGES_PENDING,
               "Materialized view '%s' is not current, so its copy lacks the latest changes."
-                  .formatted(String.join("', '", sources.materialized()))));
+                  .formatted(view.name())));
     }
   }
 

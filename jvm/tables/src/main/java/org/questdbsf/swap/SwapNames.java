@@ -22,6 +22,9 @@ public final class SwapNames {
   /** Follows the staging table's name, for a filtered copy that is swapped in instead. */
   public static final String COPY = "_copy";
 
+  /** A regular expression for the end of each name that the claim of a staged write can have. */
+  public static final String CLAIM_PATTERN = "_(ready|kept|taken[_0-9]*)$";
+
   public static final int RANDOM_DIGITS = 6;
   private static final int ID_DIGITS = 13;
 

@@ -31,9 +31,6 @@ import org.questdbsf.swap.SwapNames;
  * @param staging the table that receives the new rows
  */
 public record StagingTables(String target, String staging) {
-  /** A regular expression for the end of each name that a claim can have. */
-  public static final String CLAIM_SUFFIX = "_(ready|kept|taken[_0-9]*)$";
-
   private static final String ID = "[0-9a-f]{13}";
 
   /**
