@@ -54,8 +54,9 @@ class Readers:
             try:
                 for number in range(self._writes):
                     self._write(number)
-            finally:
-                self._ended = self._writes
+            except BaseException:
+                self._reads = self._writes = 0  # Ends the readers.
+                raise
             for reader in readers:
                 reader.result()
         return self._counts
@@ -85,7 +86,9 @@ class Readers:
             time = f"timestampadd(HOUR, id DIV {shops}, TIMESTAMP '2026-01-01 00:00:00')"
             rows = self._spark.range(24 * shops).selectExpr(f"{time} ts", f"id % {shops} shop")
             writer = rows.write.format("questdb-sf").mode("overwrite")
-            writer.save(_TABLE, addr=self._server.addr, replaceWhere=_LOCAL_DAY)
+            writer.save(
+                _TABLE, addr=self._server.addr, replaceWhere=_LOCAL_DAY, allow_truncate="on"
+            )
         self._ended += 1
         self._counts["writes_beside"] += 1
 
