@@ -205,7 +205,8 @@ class Life:
             self._compare_rate(day)
         settled = Counter(self._rows(source))
         if isinstance(at_once, str):
-            if source not in model.stopped and model.gap is None:
+            is_due = source in model.stopped or model.gap is not None
+            if not (is_due and "TABLE_SUSPENDED" in at_once):
                 self._diverge("a read fails", at_once)
         elif at_once != settled and source not in model.stopped:
             self._fault("a read misses the last step", _difference(settled, at_once))

@@ -12,13 +12,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 public final class ViewFaults {
   private ViewFaults() {}
 
-  /** For a read that does not wait: the invalid ones among these views and their bases. */
-  public static List<Warning> behindViews(SqlOverHttp sql, Endpoint host, Collection<String> views)
-      throws SqlFailure, InterruptedException {
-    ViewList all = views.isEmpty() ? ViewList.none() : ViewList.ifAllowed(sql, host);
-    return invalid(sql, host, all.withBases(views));
-  }
-
   static List<Warning> invalid(SqlOverHttp sql, Endpoint host, List<MaterializedView> views)
       throws InterruptedException {
     List<Warning> warnings = new ArrayList<>();
