@@ -274,11 +274,6 @@ class OptionFields:
     only. Default: off.
     """
 
-    save_view_history: bool | None = None
-    """Before a DELETE without a lower time bound, copy the rows that each materialized view will
-    lose to a separate table. Set this option on the catalog. Batch writes only. Default: on.
-    """
-
     partition_overwrite_mode: Literal["static", "dynamic"] | None = None
     """Which rows mode("overwrite") replaces. static: all rows. dynamic: each local day that
     receives new rows, or each partition if it is shorter. Also spelled overwrite-mode or

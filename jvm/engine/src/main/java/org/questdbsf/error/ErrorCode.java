@@ -157,9 +157,9 @@ public enum ErrorCode {
           + " server has [applied it](troubleshooting.md#the-write-fails)."),
   TABLE_SUSPENDED(
       "A read would miss acknowledged changes, because the server has stopped applying the table's"
-          + " WAL, a materialized view is invalid or stays behind, or an overwrite or a `DELETE` has"
-          + " not finished. A write that replaces rows of a suspended table also fails with this"
-          + " code.",
+          + " WAL, a materialized view is invalid or stays behind, or an overwrite or a `DELETE`"
+          + " has not finished. A write that replaces rows of a suspended table also fails with"
+          + " this code.",
       "Run the statements in the message. For a suspended table, first fix the cause that"
           + " `wal_tables()` shows. To read only the rows that are already visible, set"
           + " `wait_for_wal=off`. After `execute`, follow the message: it says whether the"

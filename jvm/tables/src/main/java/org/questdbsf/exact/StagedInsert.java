@@ -217,8 +217,8 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
   }
 
   /**
-   * The stored form: the staging table, the accepted and the repeated attempts, the witnesses, their
-   * copies and the time.
+   * The stored form: the staging table, the accepted and the repeated attempts, the witnesses,
+   * their copies and the time.
    */
   String text() {
     return String.join(

@@ -23,9 +23,9 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
 /**
- * Finds which partitions a statement selects, and what QuestDB has skipped of it, by
- * comparing the table's partitions before and after it. A WAL table stops at the first partition
- * that it cannot change, and reports no error.
+ * Finds which partitions a statement selects, and what QuestDB has skipped of it, by comparing the
+ * table's partitions before and after it. A WAL table stops at the first partition that it cannot
+ * change, and reports no error.
  *
  * @param list the partitions that the statement names; empty if it has a condition
  * @param condition null if it has a list

@@ -33,9 +33,9 @@ import org.questdbsf.runtime.EngineContext;
  * <p>The first line of input is {@code {"sql": TEXT, "several": BOOLEAN}}, and the answer is {@code
  * {"lines": [...]}}, the line of each statement in that text. Each further line of input runs the
  * next statement, and the end of the input ends the process, so none is sent after the caller has
- * gone. Its answer is {@code {"columns": [{"name", "type"}], "rows": [[]], "definitions":
- * [TEXT]}}, after any number of {@code {"warning": TEXT}}. In place of any answer, {@code {"error":
- * {"code", "message"}}} ends the output.
+ * gone. Its answer is {@code {"columns": [{"name", "type"}], "rows": [[]], "definitions": [TEXT]}},
+ * after any number of {@code {"warning": TEXT}}. In place of any answer, {@code {"error": {"code",
+ * "message"}}} ends the output.
  */
 public final class SqlCommand {
   private static final String WAIT_FOR_WAL = "wait_for_wal";

@@ -133,8 +133,7 @@ final class StatementSources {
       MaterializedView view =
           sources.materialized().stream().findAny().flatMap(views::find).orElse(null);
       boolean savesView =
-          view != null
-              && ADVISED_COPY.matcher(String.join(" ", statement.normalized())).matches();
+          view != null && ADVISED_COPY.matcher(String.join(" ", statement.normalized())).matches();
       if (e.code() != ErrorCode.TABLE_SUSPENDED || !savesView) {
         throw e;
       }

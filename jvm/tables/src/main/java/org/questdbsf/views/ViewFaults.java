@@ -1,11 +1,9 @@
 package org.questdbsf.views;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
 /** Warns of the materialized views that do not follow new rows. Waits for nothing. */

@@ -19,8 +19,8 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Wait;
 
 /**
- * Names the materialized views that a statement has stopped. Call it once the table has
- * applied the statement. It never fails, because the statement has succeeded.
+ * Names the materialized views that a statement has stopped. Call it once the table has applied the
+ * statement. It never fails, because the statement has succeeded.
  */
 public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnings) {
   /**

@@ -102,8 +102,7 @@ class JoinedViewsTest extends WithDays {
             + " '05:00'",
         "{}|FROM {} a JOIN {}_plain r ON k SAMPLE BY 1d"
       })
-  void otherKindsOfJoinRejectAnUpsert(String base, String query)
-      throws Exception {
+  void otherKindsOfJoinRejectAnUpsert(String base, String query) throws Exception {
     create(KEYS);
     createView("_days", "", "SELECT ts, k, sum(v) v FROM {} SAMPLE BY 1d");
     sql(

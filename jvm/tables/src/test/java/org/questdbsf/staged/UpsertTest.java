@@ -84,8 +84,7 @@ class UpsertTest extends WithDays {
     assertSum(110);
     assertFalse(wasSent("row_number()"));
     onceBefore(DROP, () -> sql("INSERT INTO {} VALUES ('2026-01-12T01', 'a', 1, '')"));
-    assertRefused(
-        "may have been removed", () -> prepared(new Replaced.Times(newYork)).delete());
+    assertRefused("may have been removed", () -> prepared(new Replaced.Times(newYork)).delete());
   }
 
   @Test

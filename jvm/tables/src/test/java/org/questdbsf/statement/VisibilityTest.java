@@ -328,10 +328,8 @@ class VisibilityTest extends WithTestServer {
     run("REFRESH MATERIALIZED VIEW {}_v STATS");
     assertEquals(List.of(), warnings);
     sql("ALTER MATERIALIZED VIEW {}_v SUSPEND WAL");
-    for (String statement : List.of("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL")) {
-      run(statement);
-      assertWarnings(WarningCode.WAL_SUSPENDED, "'{}_v' is suspended");
-    }
+    run("REFRESH MATERIALIZED VIEW {}_v INCREMENTAL");
+    assertWarnings(WarningCode.WAL_SUSPENDED, "'{}_v' is suspended");
     assertRejected("{}_v", "'{}_v' is suspended");
   }
 

@@ -16,9 +16,9 @@ import org.questdbsf.staged.StagedWrite;
  * Lets Spark cancel a step of a statement that asks QuestDB on the driver. Otherwise the statement
  * would miss the cancellation, and run when the server answers.
  *
- * <p>A step that takes longer than a second gets an {@link IdleJob}, whose
- * cancellation interrupts the step. So a healthy step has no job. A timer starts the job, because
- * the step may hang in a request. Tasks and streams need none: Spark stops them by itself.
+ * <p>A step that takes longer than a second gets an {@link IdleJob}, whose cancellation interrupts
+ * the step. So a healthy step has no job. A timer starts the job, because the step may hang in a
+ * request. Tasks and streams need none: Spark stops them by itself.
  */
 public final class CancellableWait {
   private static final long DELAY_MILLIS = 1000;

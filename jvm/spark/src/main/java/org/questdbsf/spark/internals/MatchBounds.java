@@ -112,9 +112,7 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
   /** A list for each equation, unless it has too many values. */
   private List<Optional<Expression>> listed(List<Equation> equations) {
     if (equations.isEmpty() || sourceRows > MAX_VALUES) {
-      return equations.stream()
-          .map(one -> listed(one, distinctValuesOf(one), 0))
-          .toList();
+      return equations.stream().map(one -> listed(one, distinctValuesOf(one), 0)).toList();
     }
     // A few rows are not worth a job with a shuffle for each column.
     List<Alias> values = equations.stream().map(one -> Plans.alias(one.value, "k")).toList();

@@ -16,8 +16,8 @@
  * <p>{@code RowChangeRule} turns a MERGE or an UPDATE into a {@code RowChange}, which reads the
  * target within its {@code MatchBounds}, and computes the {@code ChangedRows}. It shows the {@code
  * HiddenIds} of the target, as {@code KeptIdsRule} does for an overwrite that reads its own table.
- * The {@code StatementClock} gives all its queries one current time.
- * {@code CheckpointedReads} finds such a read behind a checkpoint.
+ * The {@code StatementClock} gives all its queries one current time. {@code CheckpointedReads}
+ * finds such a read behind a checkpoint.
  *
  * <p>An {@code IdleJob} lets Spark cancel work on the driver, and a {@code CancellableWait} starts
  * one for a step that turns out to be slow.

@@ -20,6 +20,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.RowGuards;
@@ -28,7 +29,6 @@ import org.questdbsf.spark.plan.TextColumns;
 import org.questdbsf.spark.plan.ZeroFills;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
-import org.questdbsf.spark.options.SfOptions;
 
 /**
  * Applies the rules of a write's start to what the driver could not see: the rows, the tables that

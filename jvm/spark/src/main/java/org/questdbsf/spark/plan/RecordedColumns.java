@@ -104,8 +104,8 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
   }
 
   /**
-   * The error for dates or local times that reads would show in another zone, if there are any.
-   * A table that another task or write has just created may not have its entries yet.
+   * The error for dates or local times that reads would show in another zone, if there are any. A
+   * table that another task or write has just created may not have its entries yet.
    */
   public Optional<SfException> missingZone(
       RowPlan plan, SfOptions options, TableDescription table, Map<String, RecordedType> record) {

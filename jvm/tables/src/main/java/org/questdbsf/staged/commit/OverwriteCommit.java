@@ -186,10 +186,7 @@ final class OverwriteCommit {
     context.heartbeat().stop();
     Outcome outcome =
         new TableOverwrite(context)
-            .commit(
-                staging,
-                newTable,
-                () -> context.refreshViews(rebuildable));
+            .commit(staging, newTable, () -> context.refreshViews(rebuildable));
     if (!outcome.hasFailed() && !lostWithOldTable.isEmpty()) {
       context
           .notes()

@@ -13,8 +13,8 @@
  *       tells {@code OtherWriters}, which words the statement's warning.
  *   <li>{@code MergeCommit} checks the rows of a MERGE or an UPDATE for its {@code MergeUpsert}.
  *   <li>Rows that share a partition: {@code Rewrite} finds such partitions, and {@code
- *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod},
- *       whose length follows the {@code CommitRhythm}.
+ *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod}, whose
+ *       length follows the {@code CommitRhythm}.
  *   <li>A {@code BatchRun} takes a DELETE or a scattered overwrite through its batches.
  * </ul>
  */

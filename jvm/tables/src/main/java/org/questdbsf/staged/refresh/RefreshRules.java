@@ -273,8 +273,8 @@ final class RefreshRules {
   }
 
   /**
-   * After a write has crashed, returns the views that still lose nothing by a full refresh.
-   * Its rows were removed on purpose, so their buckets are history only if they have expired.
+   * After a write has crashed, returns the views that still lose nothing by a full refresh. Its
+   * rows were removed on purpose, so their buckets are history only if they have expired.
    */
   List<String> afterCrash(List<MaterializedView> views) throws SqlFailure, InterruptedException {
     followsCrash = !change.times().isEmpty();

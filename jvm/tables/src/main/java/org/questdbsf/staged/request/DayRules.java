@@ -159,8 +159,7 @@ public final class DayRules {
     if (rows == 0) {
       return;
     }
-    String example =
-        db.newest(table, kept).map(time -> ", such as " + dateOf(time)).orElse("");
+    String example = db.newest(table, kept).map(time -> ", such as " + dateOf(time)).orElse("");
     ErrorCode code = ErrorCode.DYNAMIC_OVERWRITE_KEEPS_DAYS;
     throw Obstacle.of(
             code,

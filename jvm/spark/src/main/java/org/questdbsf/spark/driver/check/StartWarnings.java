@@ -2,7 +2,6 @@ package org.questdbsf.spark.driver.check;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
