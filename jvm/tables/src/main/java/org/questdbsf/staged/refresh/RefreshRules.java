@@ -166,7 +166,7 @@ final class RefreshRules {
     if (needsChoice && !allowed.lifts(VIEW_LEFT_STALE)) {
       throw Allowed.rejection(
           VIEW_HISTORY_LOST,
-          ("table '%s' was not changed. Materialized view '%s' can follow this statement only by a"
+          ("cannot change table '%s'. Materialized view '%s' can follow this statement only by a"
                   + " full refresh, which would erase its history: %s. To keep the view's rows, and"
                   + " leave it stale or stopped, set allow=%s.")
               .formatted(table, view.name(), loss.get(), VIEW_LEFT_STALE),
@@ -196,7 +196,7 @@ final class RefreshRules {
     if (source.isPresent()) {
       throw Allowed.rejection(
           VIEW_HISTORY_LOST,
-          ("table '%s' was not changed. QuestDB would compute the buckets %s of materialized view"
+          ("cannot change table '%s'. QuestDB would compute the buckets %s of materialized view"
                   + " '%s' again, without the rows that '%s' no longer has. Limit the statement to"
                   + " later buckets.")
               .formatted(table, buckets, view.name(), source.get()),

@@ -94,7 +94,7 @@ public final class Views {
   public static SfException cannotFollow(String table, String view, String why) {
     return Allowed.rejection(
         ErrorCode.VIEW_LEFT_STALE,
-        "table '%s' was not changed. %s cannot follow this statement: %s."
+        "cannot change table '%s'. %s cannot follow this statement: %s."
             .formatted(table, view, why),
         "To run the statement, and repair the view yourself");
   }
@@ -135,7 +135,7 @@ public final class Views {
         String own = view + "_archive" + copy.substring(view.length()).replaceAll("_[a-z]+", "");
         throw new SfException(
             ErrorCode.TABLE_MISMATCH,
-            ("table '%s' was not changed. An earlier release has copied rows of materialized view"
+            ("cannot change table '%s'. An earlier release has copied rows of materialized view"
                     + " '%s' to table '%s', which a DELETE no longer adds to, and never deletes"
                     + " from. A DELETE now removes its rows from the view for good, so use a TTL"
                     + " for retention. To keep the copy as a table of your own, run: %s")
