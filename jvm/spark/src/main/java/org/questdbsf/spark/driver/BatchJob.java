@@ -56,6 +56,8 @@ public final class BatchJob {
   private static final long TASKS_TIMEOUT_SECONDS = 10;
 
   private static final String UNCHANGED = "The table is unchanged.";
+  private static final String UNCHANGED_WITHOUT_KEYS =
+      "Only a table with deduplication keys may have some of its rows, which a rerun replaces.";
 
   private final SparkContext context;
   private final QueryRegistry registry;
@@ -164,13 +166,14 @@ public final class BatchJob {
           "{} failed. {}",
           this,
           stagedError == null ? tableState() : causeOf(stagedError));
-    } else if (run.settings().holdsAllRows()) {
+    } else if (run.settings().holdsRows()) {
+      String stored = run.settings().holdsAllRows() ? UNCHANGED : UNCHANGED_WITHOUT_KEYS;
       WarningLog.warn(
           LOG,
           WarningCode.WRITE_FAILED,
           "{} failed. {}",
           this,
-          stagedError == null ? UNCHANGED : causeOf(stagedError));
+          stagedError == null ? stored : causeOf(stagedError));
     } else {
       WarningLog.warn(
           LOG,
