@@ -45,7 +45,7 @@ public record LocalZones(SfOptions options, ZoneId session) {
    * once used another zone than appends, and either may have stored the rows. So no fix is safe to
    * paste, and the advice is how to find out.
    */
-  public String howToChoose(String column) {
+  public String howToChoose(String column, boolean isDate) {
     return ("The zone must be that of the stored rows, or rows are stored beside the ones that they"
             + " should replace. To find it, select a stored row in this session, and compare '%s'"
             + " with the value that it was written from. If they are equal, as after a MERGE or an"
@@ -54,8 +54,9 @@ public record LocalZones(SfOptions options, ZoneId session) {
         .formatted(
             column,
             session,
-            options.isSet(SfOption.NTZ_ZONE)
-                ? "name the column as a TIMESTAMP in the catalog's column_types"
+            isDate || options.isSet(SfOption.NTZ_ZONE)
+                ? "name the column as a %s in the catalog's column_types"
+                    .formatted(isDate ? "DATE" : "TIMESTAMP")
                 : "set the catalog's ntz_zone to UTC");
   }
 
