@@ -253,6 +253,17 @@ class ValueRulesTest {
   }
 
   @Test
+  void aTaskErasesNoValueInATableThatRowsName() {
+    create("INT", "7", KEYS);
+    Dataset<Row> rows = SESSION.sql("SELECT " + TS + ", 1L id");
+    fails(() -> route(rows), "COLUMNS_OMITTED", "[v]");
+    assertEquals("[[1, 7]]", stored("id, v"));
+    route(rows.selectExpr("*", "NULL v"));
+    assertEquals("[[1, null]]", stored("id, v"));
+    route(rows); // the column is empty now
+  }
+
+  @Test
   void tasksMayAddAFlagToAnEmptyTable() {
     create("INT", "7", "");
     sql("TRUNCATE TABLE @");

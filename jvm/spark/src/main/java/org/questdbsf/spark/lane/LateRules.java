@@ -25,10 +25,13 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.TextColumns;
 import org.questdbsf.spark.plan.ZeroFills;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.admission.OmittedColumns;
 
 /**
  * Applies the rules of a write's start to what the driver could not see: the rows, the tables that
@@ -48,7 +51,8 @@ record LateRules(LaneSettings settings, KnownTables known) {
             || (state.table() != null
                 && (ofColumns(state.table()).isPresent()
                     || ofZones(state.table(), state.recorded()).isPresent()
-                    || ofNewColumns(state.table()).isPresent())));
+                    || ofNewColumns(state.table()).isPresent()
+                    || ofOmissions(state.table()).isPresent())));
   }
 
   /** Throws the first rule that a table breaks. Takes a fresh lookup, and may ask the server. */
@@ -61,6 +65,7 @@ record LateRules(LaneSettings settings, KnownTables known) {
       reject(ofColumns(state.table()));
       rejectUnlessCleared(state, ofZones(state.table(), state.recorded()), this::getsRecord);
       rejectUnlessCleared(state, ofNewColumns(state.table()), this::mayAddColumns);
+      rejectUnlessCleared(state, ofOmissions(state.table()), this::erasesNothing);
     }
   }
 
@@ -122,6 +127,36 @@ record LateRules(LaneSettings settings, KnownTables known) {
     return settings.staged() == null
         ? ZeroFills.ofNewColumns(settings.options(), settings.plan(), table)
         : Optional.empty();
+  }
+
+  /** Only a staged write could compare its keys with the stored ones, so any value counts. */
+  private Optional<SfException> ofOmissions(TableDescription table) {
+    if (settings.isInStream()
+        || settings.staged() != null
+        || settings.options().allowed().lifts(ErrorCode.COLUMNS_OMITTED)) {
+      return Optional.empty();
+    }
+    return Optional.of(omitted(table))
+        .filter(columns -> !columns.isEmpty() && columns.streamsUpsert())
+        .map(
+            columns ->
+                new SfException(
+                    ErrorCode.COLUMNS_OMITTED,
+                    ("the rows lack the %s, where values are stored. With table_column, or after"
+                            + " a start during an outage, a write cannot tell whether it would"
+                            + " replace those rows, and erase their values. %s")
+                        .formatted(columns, columns.adviceToKeep())));
+  }
+
+  private OmittedColumns omitted(TableDescription table) {
+    RowPlan plan = settings.plan();
+    return OmittedColumns.of(table, plan.columns().stream().map(ColumnPlan::name).toList())
+        .only(column -> !plan.hasOnlyNullsIn(column));
+  }
+
+  private boolean erasesNothing(StoredValues stored) throws SqlFailure, InterruptedException {
+    stored.awaitApplied(); // a live feed may never let it catch up
+    return !stored.anyRow(omitted(stored.table()).valueConditions()) || stored.skipsRepeatedKeys();
   }
 
   /** A lane records a new table before it sends rows, so only an empty one is worth waiting for. */

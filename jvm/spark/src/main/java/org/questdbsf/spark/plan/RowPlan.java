@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.admission.TextColumn;
 import org.questdbsf.convert.ColumnType;
@@ -49,6 +50,12 @@ public record RowPlan(
     columns = List.copyOf(columns);
     skipped = List.copyOf(skipped);
     textColumns = List.copyOf(textColumns);
+  }
+
+  /** Whether the rows have this column as a null without a type, which is not sent. */
+  public boolean hasOnlyNullsIn(String column) {
+    String shown = column + " " + SparkType.displayName(DataTypes.NullType);
+    return skipped.stream().anyMatch(shown::equalsIgnoreCase);
   }
 
   /** Creates a plan that was not compared with a table. */
