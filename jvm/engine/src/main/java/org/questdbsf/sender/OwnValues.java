@@ -3,7 +3,6 @@ package org.questdbsf.sender;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.admission.TableSpec.Origin;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -18,10 +17,8 @@ import org.questdbsf.sender.RowValidator.Rows;
  * them. Producer's thread only.
  */
 final class OwnValues {
-  private static final AtomicLong TABLES = new AtomicLong();
-
   private final RecentRows recent;
-  private final long seed = TABLES.incrementAndGet() * 0xD1342543DE82EF95L;
+  private final long seed;
   private final List<String> names = new ArrayList<>(); // folded, by their bits
   private long everGiven;
   private long newestMicros = Long.MIN_VALUE;
@@ -33,6 +30,7 @@ final class OwnValues {
 
   OwnValues(RecentRows recent) {
     this.recent = recent;
+    this.seed = recent.newSeed();
   }
 
   /** Call it whenever the block, its columns or the table's description changes. */

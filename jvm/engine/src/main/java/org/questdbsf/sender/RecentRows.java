@@ -18,6 +18,12 @@ final class RecentRows {
   private long[] earlier; // for each row, the number of the one before it in its bucket
   private long added;
   private long indexed;
+  private long seeds;
+
+  /** A start for the hashes of one table's rows, which keeps them apart from all earlier ones. */
+  long newSeed() {
+    return ++seeds * 0xD1342543DE82EF95L;
+  }
 
   /** Takes a bit for each column with a value. */
   void add(long hash, long columns) {
