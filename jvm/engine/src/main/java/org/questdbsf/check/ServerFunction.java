@@ -54,6 +54,10 @@ enum ServerFunction {
       "query_activity()",
       "SELECT query_id, query FROM query_activity() LIMIT 1",
       "Overwrites and atomic appends need it after a lost connection"),
+  READERS(
+      "reader_pool()",
+      "SELECT table_name, last_access_timestamp FROM reader_pool() LIMIT 1",
+      "Without it, a large append whose answer is lost fails with OUTCOME_UNKNOWN"),
   DATA_ID(
       "current_data_id()",
       "SELECT systimestamp(), current_data_id()",

@@ -486,6 +486,12 @@ public final class WalMetadata {
         .formatted(age, writesAfter(table, 0), millis);
   }
 
+  /** Has a row if the server remembers a read, after a time, of a table with this prefix. */
+  public static String readsSql(String prefix, long afterMicros) {
+    return "SELECT 1 FROM reader_pool() WHERE starts_with(table_name, %s) AND last_access_timestamp::long > %sL"
+        .formatted(literal(prefix), afterMicros);
+  }
+
   /** The query for the number of the first transaction that a WAL still has. */
   public static String firstLoggedSql(String table) {
     return "SELECT sequencerTxn FROM " + transactionsByName(table) + " LIMIT 1";

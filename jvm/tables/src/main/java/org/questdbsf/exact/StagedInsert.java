@@ -17,6 +17,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
@@ -182,13 +183,10 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
    * reader when it restarts, or after a few idle minutes.
    */
   private boolean wasRead(StagingSql db) throws SqlFailure, InterruptedException {
-    String readers =
-        "SELECT 1 FROM reader_pool() WHERE starts_with(table_name, %s) AND last_access_timestamp::long > %sL"
-            .formatted(Sql.literal(rows.stem()), micros);
     try {
-      return !db.rows(readers).isEmpty();
+      return !db.rows(WalMetadata.readsSql(rows.stem(), micros)).isEmpty();
     } catch (SqlFailure e) {
-      if (e.isDenied()) {
+      if (e.isDenied() || e.isUnknownFunction()) {
         return false;
       }
       throw e;

@@ -212,6 +212,10 @@ final class LogTrials {
         "SELECT query_id FROM query_activity() WHERE strpos(query, %s) > 0"
             .formatted(Sql.literal(table));
     Expect.that(!box.query(itself).isEmpty(), "a running query in query_activity()", "none");
+    long before = (Long) box.query("SELECT systimestamp()::long").get(0).get(0);
+    box.query("SELECT * FROM " + Sql.identifier(table));
+    boolean showsRead = !box.query(WalMetadata.readsSql(table, before)).isEmpty();
+    Expect.that(showsRead, "a finished query's table in reader_pool()", "none");
 
     String guarded = "SELECT x FROM " + db.floors().guard(table) + "long_sequence(1)";
     Expect.rows(
