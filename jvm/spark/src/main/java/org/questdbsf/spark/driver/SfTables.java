@@ -29,8 +29,8 @@ public final class SfTables {
    * @param frame the streaming or batch DataFrame to write
    * @param options the options of the write, with {@code table}
    * @param views each view's SELECT statement in QuestDB's SQL, by the view's name
-   * @throws SfException what the write would throw at its start; QUERY_FAILED if the server rejects
-   *     a view's query; OUTAGE_BUDGET_EXHAUSTED if no server answers in time
+   * @throws org.questdbsf.error.SfException what the write would throw at its start; QUERY_FAILED
+   *     if the server rejects a view's query; OUTAGE_BUDGET_EXHAUSTED if no server answers in time
    */
   public static void prepare(
       Dataset<?> frame, Map<String, String> options, Map<String, String> views)

@@ -82,7 +82,8 @@ final class MergeTimes {
     }
     boolean isDate = value.dataType().equals(DataTypes.DateType);
     if (!zones.isChosen(column.name(), isDate)) {
-      throw rejections.of(zones.problem(column.name(), isDate), zones.howToChoose(column.name(), isDate));
+      throw rejections.of(
+          zones.problem(column.name(), isDate), zones.howToChoose(column.name(), isDate));
     }
     local.add(column.exprId());
     return zones.zone(isDate);

@@ -7,7 +7,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.KnownTables;
+import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.admission.TextColumn;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.RecordedType;
@@ -30,8 +32,6 @@ import org.questdbsf.spark.plan.TextColumns;
 import org.questdbsf.spark.plan.ZeroFills;
 import org.questdbsf.spark.rowid.NullIds;
 import org.questdbsf.spark.rowid.NullKafkaKeys;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.admission.OmittedColumns;
 
 /**
  * Applies the rules of a write's start to what the driver could not see: the rows, the tables that

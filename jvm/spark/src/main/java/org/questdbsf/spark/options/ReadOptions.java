@@ -95,7 +95,8 @@ public final class ReadOptions {
    * Parses the options of a read.
    *
    * @param given options by case-insensitive name
-   * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING
+   * @throws org.questdbsf.error.SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE,
+   *     CONFIG_CONFLICT, CONFIG_MISSING
    */
   public static ReadOptions of(Map<String, String> given) {
     ReadOptions options = new ReadOptions(given);

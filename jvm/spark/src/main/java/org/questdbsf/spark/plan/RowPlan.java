@@ -13,7 +13,6 @@ import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
-import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.admission.TextColumn;
 import org.questdbsf.convert.ColumnType;

@@ -36,9 +36,9 @@ public final class SfSql {
    * @param options those of a read or a write. Without an address, the settings of the session's
    *     QuestDB catalog or {@code QDB_CLIENT_CONF} apply
    * @return a local DataFrame of at most 100,000 rows, which is empty if there is no result
-   * @throws SfException QUERY_FAILED or TABLE_MISSING with the position of the server's error;
-   *     OUTCOME_UNKNOWN if the response is lost; TABLE_SUSPENDED if the change was accepted but is
-   *     not applied; LIMIT_EXCEEDED if the result is too large
+   * @throws org.questdbsf.error.SfException QUERY_FAILED or TABLE_MISSING with the position of the
+   *     server's error; OUTCOME_UNKNOWN if the response is lost; TABLE_SUSPENDED if the change was
+   *     accepted but is not applied; LIMIT_EXCEEDED if the result is too large
    */
   public static Dataset<Row> execute(SparkSession spark, String sql, Map<String, String> options) {
     return CancellableWait.ofChange(() -> run(spark, sql, options));
