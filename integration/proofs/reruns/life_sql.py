@@ -21,7 +21,8 @@ options = {{"addr": addr, "table": {table!r}}}
 sink = options | {{"timestamp": "ts", "exactly_once": {once!r}}}
 sink |= {{"on_row_error": "dead_letter", "dead_letter_dir": str(home / "letters")}}
 
-def save(query, mode, **more):
+def save(query, mode, allow="", **more):
+    more["allow"] = ",".join(filter(None, [options.get("allow"), allow]))
     spark.sql(query).write.format("questdb-sf").save(mode=mode, **options | more)
 
 def run_stream():
