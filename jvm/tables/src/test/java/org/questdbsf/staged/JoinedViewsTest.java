@@ -126,6 +126,14 @@ class JoinedViewsTest extends WithDays {
     assertEquals(List.of(0L, List.of()), List.of(value("SELECT count() FROM {}_v"), warnings));
   }
 
+  @Test
+  void aPartlyDeletedBucketKeepsItsExpiredRate() throws Exception {
+    expireRate("");
+    TimeRanges untilNoon = times("2026-01-01T00:00:00Z", "2026-01-13T12:00:00Z");
+    assertRejected(
+        VIEW_HISTORY_LOST, "'{}_rates'", () -> prepared(new Replaced.Times(untilNoon)).delete());
+  }
+
   /** The rates have filled their TTL, but none that the view reads has expired. */
   private void fillTtl() throws InterruptedException {
     joinRates("ASOF JOIN", "('2026-01-04', 'a', 1), ('2026-01-14', 'a', 1)");

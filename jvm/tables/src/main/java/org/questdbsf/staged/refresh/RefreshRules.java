@@ -173,7 +173,10 @@ final class RefreshRules {
           "To erase the history");
     }
     boolean rangeErases =
-        needsChoice && !stops && history.existsIn(change.times().and(history.baseRanges()));
+        needsChoice
+            && !stops
+            && (history.existsIn(change.times().and(history.baseRanges()))
+                || changesExpiredJoin(history));
     (rangeErases ? whyNoRefresh : whyNoFullRefresh).put(key(view), loss.get());
     return false;
   }
@@ -214,8 +217,18 @@ final class RefreshRules {
     }
     Partitions partitions = new Partitions(db, db.require(table));
     TimeRanges changed = history.buckets().toWholeBuckets(change.times());
-    return history.expiredJoin(changed.minus(change.deleted())).isPresent()
+    return changesExpiredJoin(history)
         || new KeptRows(db, view).anyWithin(changed, change.reachAfter(partitions));
+  }
+
+  private boolean changesExpiredJoin(ViewHistory history) throws SqlFailure, InterruptedException {
+    TimeRanges changed = history.buckets().toWholeBuckets(change.times());
+    return history.expiredJoin(changed.and(surviving(history))).isPresent();
+  }
+
+  /** The buckets that may keep rows, which includes one that is only partly deleted. */
+  private TimeRanges surviving(ViewHistory history) throws SqlFailure, InterruptedException {
+    return history.buckets().toWholeBuckets(change.deleted().not());
   }
 
   /** What a full refresh would erase, outside of the buckets that touch some times. */
@@ -232,7 +245,7 @@ final class RefreshRules {
     if (isDirect && (change.isRetention() || change.expiresRows(history.partitions()))) {
       return Optional.of("it has the aggregates of the table's oldest rows, which are about to go");
     }
-    TimeRanges others = history.buckets().toWholeBuckets(ignored.or(change.deleted())).not();
+    TimeRanges others = surviving(history).minus(history.buckets().toWholeBuckets(ignored));
     return history
         .expiredJoin(others)
         .map("it joins table '%s', whose old rows may have expired"::formatted);
