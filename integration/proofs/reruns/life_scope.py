@@ -109,7 +109,7 @@ class Scope(ExitStack):
         }
 
     def _guarded(self, statement: Callable[[], object], choice: str) -> None:
-        log = f"SELECT count() FROM wal_transactions('{self._table}')"
+        log = f"SELECT sequencerTxn FROM wal_tables() WHERE name = '{self._table}'"
         # A statement first restores the rows of a dead write, even if it is then rejected.
         before = None if self.staging_tables() else self._server.sql(log)
         try:

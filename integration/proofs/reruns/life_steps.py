@@ -358,6 +358,7 @@ class Script:
         live = f"ts >= TIMESTAMP '{sql.iso(first)}'"
         key = self._draw.choice("abc")
         condition, selects = self._with_key(key, live, lambda row: row.ts >= first)
+        self._read_live_days()
         new_key = "e" if way.startswith("derive") else key
         rows = [row._replace(k=new_key, n=row.n + 1) for row in self.model.rows if selects(row)]
         if way == "derive":
@@ -370,6 +371,13 @@ class Script:
             self._replace(rows, selects)
         else:
             self._save_append(query, rows, "", is_atomic=renews_ids)
+
+    def _read_live_days(self) -> None:
+        """A read of a gap fails, so that no rows are derived from a part of the table."""
+        if self.model.gap is not None:
+            first = self._design.midnight(FIRST_LIVE_DAY)
+            self._act.error = "TABLE_SUSPENDED.*may lack rows"
+            self._act.must_fail = any(row.ts >= first for row in self.model.survivors_missing())
 
     def _merge_step(self) -> None:
         """Adds to the rows that have a time and a key of the source, and inserts the others."""
@@ -463,6 +471,7 @@ class Script:
 
     def _copy(self) -> None:
         first = self._design.midnight(FIRST_LIVE_DAY)
+        self._read_live_days()
         name, value = (", sf_row_id", ", rnd_uuid4()") if self._has_ids else ("", "")
         self._execute(
             f"INSERT INTO {self._table} (ts, k, n, x{name}) SELECT ts, 'f', n, x{value}"
