@@ -120,7 +120,7 @@ final class RefreshPass {
     }
     Optional<String> whyNotInFull = rules.objectionToFullRefresh(view, mayRefreshInFull);
     if (whyNotInFull.isPresent()) {
-      markStaleAndWarn(view, whyNotInFull.get());
+      markStaleAndWarn(view, "it got no full refresh, because " + whyNotInFull.get());
     } else {
       refreshInFull(view, refresh);
     }
