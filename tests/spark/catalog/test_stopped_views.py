@@ -90,6 +90,8 @@ def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
         except Exception as error:
             assert re.search("VIEW_HISTORY_LOST|VIEW_LEFT_STALE", str(error)), error
             assert db.sql(log) == before, statement
+            has_setting = f"SET spark.sql.catalog.{table}.allow=VIEW_" in str(error)
+            assert has_setting == ("{catalog}" in statement), error
             allow = choice if f"allow={choice}" in str(error) else "VIEW_LEFT_STALE"
             run(statement, name, allow)
             return allow

@@ -42,6 +42,7 @@ import org.questdbsf.spark.catalog.PendingTable;
 import org.questdbsf.spark.catalog.PipelineTables;
 import org.questdbsf.spark.catalog.Schemas;
 import org.questdbsf.spark.catalog.SparkCache;
+import org.questdbsf.spark.catalog.SqlSettings;
 import org.questdbsf.spark.catalog.StreamCreation;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.catalog.ToTableCalls;
@@ -330,7 +331,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
         ColumnChanges.apply(options, found, seen, changes);
       }
     } catch (SfException e) {
-      throw SinkException.of(e);
+      throw SqlSettings.withStatements(name(), SinkException.of(e));
     } finally { // some changes may have run
       cached.refresh(SparkSession.active(), found.name(), null);
     }
@@ -365,7 +366,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       throw new TableAlreadyExistsException(to);
     }
     String names = Sql.identifier(found.name()) + " TO " + Sql.identifier(target);
-    raised(() -> options.guardViews("RENAME TABLE " + names));
+    SqlSettings.around(name(), () -> raised(() -> options.guardViews("RENAME TABLE " + names)));
     execute("RENAME TABLE %s TO %s", found.name(), target);
     RecordedTypes.renameTable(options.server(), found, target);
     cached.uncache(SparkSession.active(), found.name(), null);

@@ -386,21 +386,23 @@ public final class CatalogTable
 
   @Override
   public Runnable prepare(RowChange change) {
-    return SinkException.raised(
-        () -> {
-          changeable(table);
-          return new MergeRun(options, read, change, () -> committed(false));
-        });
+    MergeRun run =
+        SinkException.raised(
+            () -> {
+              changeable(table);
+              return new MergeRun(options, read, change, () -> committed(false));
+            });
+    return () -> SqlSettings.around(cached.catalog(), run);
   }
 
   @Override
   public void deleteWhere(Predicate[] conditions) {
-    delete(conditions);
+    SqlSettings.around(cached.catalog(), () -> delete(conditions));
   }
 
   @Override
   public boolean truncateTable() {
-    delete(new Predicate[0]);
+    deleteWhere(new Predicate[0]);
     if (inPipeline != null) {
       inPipeline.emptied();
     }

@@ -20,9 +20,9 @@ import org.questdbsf.spark.options.SfOption;
 
 /**
  * Adds the {@code SET} statement to an error that advises one of the {@link SessionChoices}, since
- * a statement in SQL takes no options. It covers the errors of a write's start and of its commit.
+ * a statement in SQL takes no options. As a write, it covers the errors of its start and commit.
  */
-final class SqlSettings implements BatchWrite {
+public final class SqlSettings implements BatchWrite {
   private static final String ONE =
       "(%s)=(?:'([^']*)'|([\\w/]+))".formatted(String.join("|", SessionChoices.KEYS));
   private static final Pattern SETTING = Pattern.compile(ONE);
@@ -32,32 +32,42 @@ final class SqlSettings implements BatchWrite {
   private static final Set<String> LISTS =
       Set.of(SfOption.ALLOW.key(), SfOption.COLUMN_TYPES.key());
 
-  private final String prefix;
+  private final String catalog;
   private final BatchWrite write;
 
   /** Starts a write of a catalog. */
   SqlSettings(String catalog, Supplier<BatchWrite> start) {
-    prefix = "spark.sql.catalog." + catalog + ".";
+    this.catalog = catalog;
     try {
       write = start.get();
     } catch (RuntimeException e) {
-      throw withStatements(e);
+      throw isInSql() ? withStatements(catalog, e) : e;
+    }
+  }
+
+  /** Runs a change that has no options in any API, such as a DELETE. */
+  public static void around(String catalog, Runnable change) {
+    try {
+      change.run();
+    } catch (RuntimeException e) {
+      throw withStatements(catalog, e);
     }
   }
 
   /** Only the first advice gets statements, because any other is an alternative to it. */
-  private RuntimeException withStatements(RuntimeException thrown) {
+  public static RuntimeException withStatements(String catalog, RuntimeException thrown) {
     if (!(thrown instanceof SinkException ofSink)) {
       return thrown;
     }
     SfException error = ofSink.error();
     Matcher advice = ADVICE.matcher(error.detail());
     boolean endsInStatement = error.detail().contains(" run: ");
-    if (endsInStatement || !advice.find() || !isInSql()) {
+    if (endsInStatement || !advice.find()) {
       return thrown;
     }
     Stream<MatchResult> settings = SETTING.matcher(advice.group()).results();
-    String statements = settings.map(this::statement).collect(Collectors.joining("; "));
+    String statements =
+        settings.map(one -> statement(catalog, one)).collect(Collectors.joining("; "));
     // An error that CREATE TABLE AS can also get has a statement without the catalog's name.
     String problem = error.detail().replaceFirst(" In SQL, first run SET .*", "");
     String text =
@@ -72,8 +82,8 @@ final class SqlSettings implements BatchWrite {
     return PlanLookup.isInsertInSql() || PlanLookup.isSql() == Answer.YES;
   }
 
-  private String statement(MatchResult setting) {
-    String key = prefix + setting.group(1);
+  private static String statement(String catalog, MatchResult setting) {
+    String key = "spark.sql.catalog.%s.%s".formatted(catalog, setting.group(1));
     String value = setting.group(2) == null ? setting.group(3) : setting.group(2);
     String old = LISTS.contains(setting.group(1)) ? SparkSession.active().conf().get(key, "") : "";
     return "SET %s=%s".formatted(key, old.isBlank() ? value : old + "," + value);
@@ -99,7 +109,7 @@ final class SqlSettings implements BatchWrite {
     try {
       write.commit(messages);
     } catch (RuntimeException e) {
-      throw withStatements(e);
+      throw isInSql() ? withStatements(catalog, e) : e;
     }
   }
 
