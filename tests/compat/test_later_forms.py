@@ -60,7 +60,7 @@ def test_the_marks_in_the_record_are_understood(
     assert recreated.selectExpr("unix_seconds(due) - unix_seconds(ts)").first() == (12 * 3600,)
 
     rows = spark.sql("SELECT 2L id, DATE '2026-01-02' day").write
-    with pytest.raises(Exception, match=r"column 'day', which nobody has declared"):
+    with pytest.raises(Exception, match=r"column 'day', which the write does not name"):
         rows.option("partitionOverwriteMode", "dynamic").insertInto(f"{db}.guessed", overwrite=True)
     server.assert_rows("guessed", "id", [[1]])
 

@@ -73,9 +73,9 @@ public final class ViewRestart {
     List<String> statements = new ArrayList<>(List.of(copy));
     statements.addAll(beforeRefresh);
     return ("A full refresh repairs it, but erases the rows that its base can no longer produce,"
-                + " and those before a REFRESH LIMIT. A copy keeps them, and also the aggregates of"
-                + " deleted rows. To make one and refresh the view, run: %s; REFRESH MATERIALIZED"
-                + " VIEW %s FULL")
+            + " and those before a REFRESH LIMIT. A copy keeps them, and also the aggregates of"
+            + " deleted rows. To make one and refresh the view, run: %s; REFRESH MATERIALIZED"
+            + " VIEW %s FULL")
         .formatted(String.join("; ", statements), identifier(view.name()));
   }
 

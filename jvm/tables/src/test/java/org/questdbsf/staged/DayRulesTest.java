@@ -108,7 +108,7 @@ class DayRulesTest extends WithMeters {
     overwrite(ofTable, "01-04 01-05");
     assertSum(200);
     sql("ALTER TABLE {} ADD COLUMN due TIMESTAMP");
-    assertRejected(ErrorCode.CONFIG_MISSING, "and keep 0", ofTable, "01-04 01-05");
+    overwrite(ofTable, "01-04 01-05");
     overwrite(dynamic(ZoneOffset.UTC), "01-06");
     assertSum(300);
   }
@@ -145,7 +145,9 @@ class DayRulesTest extends WithMeters {
   @ParameterizedTest
   @CsvSource({
     "MONTH, UTC, 01-30, 01-01 01-20, 2026-01-30",
-    "YEAR, UTC, 01-01, 06-05 06-06, 2026-01-01",
+    "YEAR, UTC, 01-01, 06-05 06-12, 2026-01-01",
+    "YEAR, UTC, 01-01, 06-05 06-11,",
+    "MONTH, UTC, 01-01 01-30, 01-05 01-06, 2026-01-30",
     "MONTH, UTC, 01-01 01-30, 01-05T01 01-05T23,",
     "MONTH, UTC, 01-25 02-02, 01-20 02-05,",
     "DAY, UTC, 01-06, 01-05 01-07,",

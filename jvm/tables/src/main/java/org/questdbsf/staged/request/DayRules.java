@@ -25,6 +25,9 @@ public final class DayRules {
   /** A condition cannot be abbreviated, so one with more ranges is not shown. */
   private static final int MAX_SHOWN_RANGES = 12;
 
+  /** New rows within so many days are a reload of recent days, and no rerun of a month. */
+  private static final int MAX_RELOADED_DAYS = 7;
+
   private final DynamicMode days;
   private final StagingSql db;
   private final TableDescription table;
@@ -83,24 +86,24 @@ public final class DayRules {
     return RecordedTypes.isTimeGuessed(db.sql(), db.host(), table);
   }
 
-  /** The user may take the table for unpartitioned, or for partitioned by another column. */
+  /** The user may take the table for unpartitioned, in which case Spark keeps no old row. */
   private void requireColumnCannotMatter(TimeRanges times, long removed)
       throws SqlFailure, InterruptedException {
     long kept = db.count(table, times.not());
-    if (kept == 0 && (removed == 0 || DynamicMode.timeColumns(table) == 1)) {
+    if (kept == 0) {
       return;
     }
     String column = table.designated().orElseThrow();
     throw Obstacle.of(
             ErrorCode.CONFIG_MISSING,
-            ("The dynamic overwrite of table '%s' would take its days from column '%s', which"
-                    + " nobody has declared as the partition column. It would replace %s old rows"
-                    + " and keep %s")
+            ("The dynamic overwrite of table '%s' would take its days from column '%s', which the"
+                 + " write does not name as the partition column. It would replace %s old rows and"
+                 + " keep %s")
                 .formatted(table.name(), column, removed, kept))
         .advising(
-            ("To replace only the days of the new rows, set the option timestamp=%s, or in SQL add"
-                    + " PARTITION (%s) after the table's name. To delete all old rows instead, use"
-                    + " mode(\"overwrite\") or INSERT OVERWRITE with"
+            ("The fix depends on the job. If it loads some days, set the option timestamp=%s, or in"
+                    + " SQL add PARTITION (%s) after the table's name. If it writes a snapshot of"
+                    + " all rows, use mode(\"overwrite\") or INSERT OVERWRITE with"
                     + " partitionOverwriteMode=static.")
                 .formatted(column, quotedColumn()));
   }
@@ -175,7 +178,7 @@ public final class DayRules {
   /**
    * The times that the user may mean in each local week, month or year with several new days. Spark
    * knows no weeks, so these count only from their first new day to their last, as do partitions
-   * that nobody has declared.
+   * that nobody has declared. A reload of the last few days means no earlier ones.
    */
   private TimeRanges meant(PartitionUnit unit) throws SqlFailure, InterruptedException {
     Map<Instant, List<LocalDate>> byPartition =
@@ -193,10 +196,15 @@ public final class DayRules {
             meant.add(
                 isWhole
                     ? days.days(
-                        LocalDate.ofInstant(start, ZoneOffset.UTC),
+                        isReload() ? dates.get(0) : LocalDate.ofInstant(start, ZoneOffset.UTC),
                         LocalDate.ofInstant(unit.end(start), ZoneOffset.UTC))
                     : days.days(dates.get(0), dates.get(dates.size() - 1))));
     return TimeRanges.union(meant);
+  }
+
+  private boolean isReload() {
+    LocalDate last = dateOf(newRows.get(newRows.size() - 1));
+    return last.isBefore(dateOf(newRows.get(0)).plusDays(MAX_RELOADED_DAYS));
   }
 
   private LocalDate dateOf(Instant time) {

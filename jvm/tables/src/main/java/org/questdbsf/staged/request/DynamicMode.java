@@ -31,7 +31,7 @@ public record DynamicMode(StagingSql db, TableDescription table, ZoneId zone) {
     return HiddenTime.hides(table.designated()) && timeColumns(table) == 1;
   }
 
-  static long timeColumns(TableDescription table) {
+  private static long timeColumns(TableDescription table) {
     return table.columns().values().stream()
         .filter(type -> type.matches("DATE|TIMESTAMP.*"))
         .count();
