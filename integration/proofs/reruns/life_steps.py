@@ -376,7 +376,7 @@ class Script:
         """A read of a gap fails, so that no rows are derived from a part of the table."""
         if self.model.gap is not None:
             first = self._design.midnight(FIRST_LIVE_DAY)
-            self._act.error = "TABLE_SUSPENDED.*may lack rows"
+            self._act.error = _IN_GAP
             self._act.must_fail = any(row.ts >= first for row in self.model.survivors_missing())
 
     def _merge_step(self) -> None:
@@ -484,7 +484,7 @@ class Script:
         key = self._draw.choice("abcd")
         self._change(f"UPDATE {self._table} SET n = n + 1 WHERE k = '{key}'")
         self.model.rows = [row._replace(n=row.n + (row.k == key)) for row in self.model.rows]
-        if self._design.has_parquet:
+        if self._design.has_parquet and not self._act.must_fail:
             self._act.error = "(?i)TABLE_SUSPENDED.*parquet"
 
     def _drop_rows(self) -> None:
@@ -499,7 +499,8 @@ class Script:
 
     def _change(self, statement: str) -> None:
         self._guarded(sql.execute(statement))
-        self._require("gap", bool(self.model.survivors_missing()))
+        if self.model.gap is not None:
+            self._act.error, self._act.must_fail = _IN_GAP, bool(self.model.survivors_missing())
         self._has_statement_since_batch = True
 
     def _convert(self) -> None:
@@ -583,4 +584,5 @@ class Script:
         return f"{condition} AND k = '{key}'", lambda row: holds(row) and row.k == key
 
 
+_IN_GAP = "TABLE_SUSPENDED.*may lack rows"
 _DOUBLES = (None, 0.0, 1e-11, 0.5, 2.5)

@@ -13,11 +13,12 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.SourceWait;
 import org.questdbsf.read.Watched;
 import org.questdbsf.staged.recovery.RewriteWatch;
-import org.questdbsf.staged.recovery.UnfinishedRewrite;
+import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
@@ -81,8 +82,8 @@ final class StatementSources {
     try {
       if (hasSources()) {
         awaitSources(sql, host);
-      } else if (views.removesRows()) { // it misses the rows that a rewrite has yet to restore
-        UnfinishedRewrite.warningsOfMany(sql, host, statement.loggedIn()).forEach(warnings);
+      } else if (views.removesRows()) {
+        awaitRewrites(sql, host);
       }
       views.before(sql, host);
     } catch (SqlFailure e) {
@@ -157,6 +158,15 @@ final class StatementSources {
     while (mayHaveClaims && rewrites.await(wait.sql(), wait.host()) && !bases.isEmpty()) {
       wait.await(sources.materialized());
     }
+  }
+
+  /** A change in the gap of a rewrite would miss the rows that it has yet to restore. */
+  private void awaitRewrites(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    List<String> tables = statement.loggedIn().stream().map(Names::fold).toList();
+    RewriteWatch watch = new RewriteWatch(tables, TimeRanges.all(), Set.of(), () -> {});
+    watch.awaitAllClaims();
+    watch.await(sql, host);
   }
 
   private boolean isQuery() {

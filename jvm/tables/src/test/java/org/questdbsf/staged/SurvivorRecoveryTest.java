@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
@@ -478,14 +479,19 @@ class SurvivorRecoveryTest extends WithMeters {
 
   @ParameterizedTest
   @ValueSource(strings = {"SELECT v FROM %s", "UPDATE %s SET v = 0", "TRUNCATE TABLE %s"})
-  void aStatementThatReadsTheTableWarnsOfThem(String statement) throws Exception {
+  void aStatementThatWouldMissThemIsRejected(String statement) throws Exception {
     createMeters("");
     failDelete();
     SenderConfig config = SenderConfig.parse("ws::addr=" + gateway.endpoint() + ";");
-    warnings.clear();
-    StatementRun.run(
-        statement.formatted(table), config, EngineContext.shared(), true, warnings::add);
-    assertEquals(unfinishedWarnings(), warnings);
+    String text = statement.formatted(table);
+    SfException error =
+        assertThrows(
+            SfException.class,
+            () -> StatementRun.run(text, config, EngineContext.shared(), true, warnings::add));
+    assertEquals(ErrorCode.TABLE_SUSPENDED, error.code());
+    assertTrue(error.detail().contains("may lack rows"), error::detail);
+    writeElsewhere();
+    assertSum(ALL - 48);
   }
 
   @Test
