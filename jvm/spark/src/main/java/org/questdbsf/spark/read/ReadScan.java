@@ -387,7 +387,8 @@ public final class ReadScan
     Map<String, Long> floors = new HashMap<>(look.floors());
     Watched watched;
     if (now.kind() == TableDescription.Kind.TABLE) {
-      watched = Watched.ofTable(now.name(), times());
+      // Only a table with a designated timestamp can have a rewrite.
+      watched = now.designated().isEmpty() ? Watched.NOTHING : Watched.ofTable(now.name(), times());
     } else {
       SourceTables behind = SourceCheck.run(table.source(), sql, host);
       behind.applied().forEach(floors::putIfAbsent);
