@@ -63,7 +63,10 @@ def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
 
     def follow_advice(view, views):
         # The latest advice holds, because a table may have been created again.
-        named = re.findall(rf"\[VIEW_INVALID\].*?view '{view}' (.*) run: (.*)", spark_log())
+        said = "\n".join([spark_log(), *failed_reads])
+        named = re.findall(
+            rf"(?:\[VIEW_INVALID\]|TABLE_SUSPENDED).*?view '{view}' (.*) run: (.*)", said
+        )
         if not named:
             return
         words, statements = named[-1]
@@ -71,8 +74,12 @@ def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
             execute(spark, advised, addr=db.addr)
         if "Then drop the view, and create it again" in words:
             [[definition]] = db.sql(f"SHOW CREATE MATERIALIZED VIEW {view}")
-            for step in (f"DROP MATERIALIZED VIEW {view}", definition, f"SELECT * FROM {views[1]}"):
+            for step in (f"DROP MATERIALIZED VIEW {view}", definition, f"SELECT * FROM {view}"):
                 execute(spark, step, addr=db.addr)
+            if view == views[0]:
+                with pytest.raises(Exception, match="TABLE_SUSPENDED") as caught:
+                    execute(spark, f"SELECT * FROM {views[1]}", addr=db.addr)
+                failed_reads.append(str(caught.value))
 
     def run(statement, name, allow):
         text = statement.format(t=name, catalog=table + allow)
@@ -134,7 +141,7 @@ def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
             lambda: db.sql(sums(views[0])) == db.sql(sums(views[1])) == db.sql(sums(name)),
         )
 
-    db = QuestDb()
+    db, failed_reads = QuestDb(), []
     with Release(server, release) if release else nullcontext(server) as front:
         db.port = front.port
         for allow in ("", *CHOICES):
