@@ -105,7 +105,7 @@ class Writer:
         try:
             prepared = write.prepare()
             if scenario.kind == "delete":
-                prepared.delete(False)
+                prepared.delete()
             else:
                 self._stage_and_commit(scenario, prepared, write.stagingName(), creates)
         except (java.SfException, java.InterruptedException) as thrown:
