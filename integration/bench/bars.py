@@ -97,8 +97,10 @@ BARS = {
         Bar("replace_vs_append", "Replacing one day, against appending its rows", 3, "ms"),
         Bar("replace_keys_vs_append", "Replacing a day with keys, against an append", 2.5, "ms"),
         Bar("replace_local_vs_append", "Replacing a local day, against an append", 4, "ms"),
-        Bar("merge_vs_delta", "Merging 1,000 rows, against Delta Lake", 3),
-        Bar("merge_million_vs_delta", "Merging a million rows, against Delta Lake", 1),
+        Bar("merge_vs_delta", "Merging 1,000 rows, against Delta Lake", 8),
+        Bar("merge_million_vs_delta", "Merging a million rows, against Delta Lake", 2),
+        Bar("merge_keys_vs_delta", "Merging 100 keys of a dimension, against Delta Lake", 5),
+        Bar("merge_delete_vs_delta", "A merge that also deletes, against Delta Lake", 1),
         Bar("read_day_bytes", "Reading one day of seven, against all", 1 / 6, "MB"),
         Bar("join_bytes", "A join with 2 of 100 symbols, against all", 0.05, "MB"),
     )

@@ -58,7 +58,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
     batches.replace: ("replace_100_vs_10", "replace_vs_append"),
     batches.rerun: ("replace_keys_vs_append", "replace_local_vs_append"),
-    merges.merge: ("merge_vs_delta", "merge_million_vs_delta"),
+    merges.merge: merges.KEYS,
     streams.small_batch: ("small_batch_vs_noop",),
     exact.micro_batches: exact.STREAM_KEYS,
     exact.bulk: ("exact_bulk_vs_direct",),

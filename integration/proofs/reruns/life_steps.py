@@ -382,6 +382,9 @@ class Script:
     def _merge_step(self) -> None:
         """Adds to the rows that have a time and a key of the source, and inserts the others."""
         source = self._new_rows(6)
+        if self._design.identity != "nothing" and self._draw.random() < 0.5:
+            self._deleting_merge(source)
+            return
         statement = (
             f"MERGE INTO {{}} t USING ({sql.select(source, [])}) s ON t.ts = s.ts AND t.k = s.k"
             " WHEN MATCHED THEN UPDATE SET n = t.n + s.n"
@@ -396,6 +399,39 @@ class Script:
             return rows
 
         self._upsert(statement, changed)
+
+    def _deleting_merge(self, source: list[Reading]) -> None:
+        """Also deletes the matched rows of two keys. It may be cut off after its drop."""
+        time = self._draw.choice(self._times())
+        self._insert(self._new_rows(2, [time], "ae"))  # A row to delete, and a survivor.
+        source = [row for row in source if (row.ts, row.k) != (time, "a")]
+        source += self._new_rows(1, [time], "a")
+        self._recover_by_delete()
+        places = {(row.ts, row.k): row for row in source}
+        matched = [row for row in self.model.rows if (row.ts, row.k) in places]
+        updated = [r._replace(n=r.n + places[r.ts, r.k].n) for r in matched if r.k not in "ab"]
+        stored = {(row.ts, row.k) for row in matched}
+        inserted = [row for place, row in places.items() if place not in stored]
+        is_cut_off = self._draw.random() < 0.4
+        statement = (
+            f"MERGE INTO {'impatient' if is_cut_off else 'questdb'}.{self._table} t"
+            f" USING ({sql.select(source, [])}) s ON t.ts = s.ts AND t.k = s.k"
+            " WHEN MATCHED AND t.k IN ('a', 'b') THEN DELETE"
+            " WHEN MATCHED THEN UPDATE SET n = t.n + s.n"
+            " WHEN NOT MATCHED THEN INSERT (ts, k, n, x) VALUES (s.ts, s.k, s.n, s.x)"
+        )
+        call = f"spark.sql({statement!r})"
+        if is_cut_off:
+            self._act.lines += [
+                "with failing('may lack rows'), cut_off():",
+                f"    {sql.guarded(call)}",
+            ]
+            self._recover_by_delete()
+            self._require("gap")
+            self._allow("stopped view", bool(self._design.views))
+        else:
+            self._guarded(call)
+        self._replace(updated + inserted, lambda row: row in matched)
 
     def _update_step(self) -> None:
         first, key = self._design.midnight(FIRST_LIVE_DAY), self._draw.choice("abcd")

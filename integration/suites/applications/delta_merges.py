@@ -1,6 +1,6 @@
 """Runs seeded random statements on a Delta table and on a QuestDB table. It needs Delta's Spark.
 
-Each must give Delta's rows, or be rejected and change nothing. It ends by printing how many did each, as JSON.
+Each must give Delta's rows and counts, or be rejected and change nothing. It ends by printing how many did each, as JSON.
 """
 
 from __future__ import annotations
@@ -48,13 +48,19 @@ def _values(rows: list[str]) -> str:
 
 def _clauses(draw: random.Random) -> str:
     update, insert = "WHEN MATCHED{} THEN UPDATE SET {}", "WHEN NOT MATCHED{} THEN INSERT {}"
+    by_source = "WHEN NOT MATCHED BY SOURCE{} THEN {}"
     offered = [
+        f"WHEN MATCHED AND {draw.choice(MATCHED_IF)} THEN DELETE",
         update.format(f" AND {draw.choice(MATCHED_IF)}", draw.choice(SETS)),
-        update.format("", draw.choice(SETS)),
+        draw.choice([update.format("", draw.choice(SETS))] * 3 + ["WHEN MATCHED THEN DELETE"]),
         insert.format(" AND s.n > 1", draw.choice(INSERTS)),
         insert.format("", draw.choice(INSERTS)),
+        draw.choice(
+            [by_source.format(" AND t.n > 1", "DELETE"), by_source.format("", "UPDATE SET n = 0")]
+        ),
     ]
-    return " ".join(offered[at] for at in sorted(draw.sample(range(4), draw.randint(1, 4))))
+    chosen = draw.sample(range(len(offered)), draw.randint(1, 4))
+    return " ".join(offered[at] for at in sorted(chosen))
 
 
 def case(draw: random.Random) -> tuple[str, str]:
@@ -85,7 +91,7 @@ def compare(spark: Any, number: int, stored: str, statement: str, folder: str) -
     try:
         spark.sql(f"INSERT INTO {ours} {stored}")
         try:
-            spark.sql(statement.format(ours))
+            counts = spark.sql(statement.format(ours)).collect()
         except Exception as error:
             found = failure(error)
             assert found is not None and found.code.value == "SPARK_UNSUPPORTED", error
@@ -93,12 +99,13 @@ def compare(spark: Any, number: int, stored: str, statement: str, folder: str) -
             return "rejected"
         spark.sql(f"CREATE TABLE {theirs} USING delta AS {stored}")
         try:
-            spark.sql(statement.format(theirs))
+            their_counts = spark.sql(statement.format(theirs)).collect()
         except Exception as error:
             # Delta rejects a second match even if no clause applies to it.
             assert "MULTIPLE_SOURCE_ROW" in str(error), error
             return "only Delta rejects"
         assert _rows(spark, f"TABLE {ours}") == _rows(spark, f"TABLE {theirs}"), (stored, statement)
+        assert counts[0].asDict() == their_counts[0].asDict(), (stored, statement)
         return "equal"
     finally:
         spark.sql(f"DROP TABLE {ours}")

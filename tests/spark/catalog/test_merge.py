@@ -65,9 +65,36 @@ def test_a_merge_takes_the_first_clause_in_one_quiet_transaction(spark, server, 
     assert "as one upsert" in spark.sql(f"EXPLAIN {statement}").first()[0]
     assert target.transactions() == 1
     with time_zone(spark, "Asia/Kolkata"):
-        spark.sql(statement)
+        assert tuple(spark.sql(statement).first()) == (3, 2, 0, 1)
     assert target.rows() == [["a", 6], ["b", None], ["c", 3]]
     assert target.transactions() == 2
+    assert set(persisted()) <= before
+    assert logged((spark.work / "spark.log").read_text(errors="replace")[len(log) :]) == []
+
+
+@pytest.mark.oldest_spark
+def test_deletes_by_a_join_count_each_row_once(spark, server, table):
+    target = Target(spark, server, table, ", flag BOOLEAN", ", true")
+    server.sql(f"INSERT INTO {table} VALUES ('2026-01-07', 'c', 3, true), ('2026-01-08', 'd', 4, true)")
+    persisted = spark.sparkContext._jsc.getPersistentRDDs
+    before, log = set(persisted()), (spark.work / "spark.log").read_text(errors="replace")
+    statement = target.merge(
+        f"({NOON}, 'a', 0), ({NOON}, 'a', 0), ({NOON}, 'e', 5)",
+        f"{KEYS} WHEN MATCHED THEN DELETE"
+        " WHEN NOT MATCHED THEN INSERT (ts, k, n, flag) VALUES (s.ts, s.k, s.n, 'false')"
+        " WHEN NOT MATCHED BY SOURCE AND n = 3 THEN DELETE"
+        " WHEN NOT MATCHED BY SOURCE AND n = 4 THEN UPDATE SET n = '40'",
+    )
+    assert spark.sql(statement).first().asDict() == {
+        "num_affected_rows": 4,
+        "num_updated_rows": 1,
+        "num_deleted_rows": 2,
+        "num_inserted_rows": 1,
+    }
+    assert target.rows("k, n, flag") == [["b", 2, True], ["d", 40, True], ["e", 5, False]]
+    listed = "k IN (SELECT * FROM VALUES 'b', 'e', 'e', NULL) AND flag"
+    assert tuple(spark.sql(f"DELETE FROM {target.name} WHERE {listed}").first()) == (1,)
+    assert target.rows() == [["d", 40], ["e", 5]]
     assert set(persisted()) <= before
     assert logged((spark.work / "spark.log").read_text(errors="replace")[len(log) :]) == []
 
@@ -80,10 +107,10 @@ def test_each_rejection_changes_nothing(spark, server, table):
     for statement, fact in {
         f"{update} n = n / 2": r"does not fit.*try_cast\(round\(...\) AS INT\)",
         f"{update} ts = now()": "constant timestamp.*dedup_keys 'k'",
-        f"{update} n = '3'": "CAST",
+        f"{update} n = '3.5'": "CAST",
+        f"{update} n = string(n)": "CAST",
         f"{update} k = 'c' WHERE n = 1": "changes column 'k'",
         f"{update} flag = NULL": "cannot hold a null",
-        target.merge(row, f"{KEYS} WHEN NOT MATCHED BY SOURCE THEN UPDATE SET n = 0"): "BY SOURCE",
         target.merge(row): r"the source lacks \[flag\]",
         target.merge(row, f"ON t.n = s.n {insert}"): "has not matched",
         target.merge(row, f"{KEYS} WHEN MATCHED THEN UPDATE SET n = length(input_file_name())"): (

@@ -179,13 +179,10 @@ def test_a_day_is_repaired_beside_rows_for_another(spark, days):
     assert days.sums() == [24, 24, 196, 124]
 
 
-def test_each_refusal_names_what_works(spark, days):
+def test_each_refusal_names_what_works(days):
     days.create(rest="DEDUP UPSERT KEYS(ts)")
     with pytest.raises(Exception, match=r"CONFIG_CONFLICT.*Remove them from an overwrite"):
         days.row(1).write.saveAsTable(days.name, mode="overwrite", txnAppId="x", txnVersion=1)
-    merge = f"MERGE INTO {days.name} t USING {days.name} s ON t.ts = s.ts WHEN MATCHED THEN DELETE"
-    with pytest.raises(Exception, match=r"Use INSERT INTO.*dedup_keys \[ts\].*REPLACE WHERE"):
-        spark.sql(merge)
 
 
 def test_skip_keys_cannot_keep_the_newest_version(days):
@@ -212,7 +209,7 @@ def test_what_would_touch_other_rows_is_refused(spark, days):
         ("v = 1 AND x IS NULL", "SPARK_UNSUPPORTED.*where x IS NULL: .*designated"),
         ("v = 1 OR hour(ts) = 3", "SPARK_UNSUPPORTED.*HOUR"),
         ("v = 1 AND string(v) RLIKE '2'", "cannot translate .*RLIKE.* Combine these"),
-        ("v IN (SELECT id FROM range(2))", "(?i)subquery"),
+        ("v IN (SELECT id FROM range(2))", "SPARK_UNSUPPORTED.*subquery.*no deduplication keys"),
         ("month(ts) = 1", "SPARK_UNSUPPORTED.*at most 100 years.*Add the year"),
         (nested, "SPARK_UNSUPPORTED.*65 levels.*limit is 64"),
     ):

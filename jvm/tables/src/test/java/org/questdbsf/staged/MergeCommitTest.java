@@ -41,7 +41,7 @@ class MergeCommitTest extends WithDays {
 
   private void merge(DrivenWrite write, int updates, String... rows) throws InterruptedException {
     try {
-      write.prepared().expect(new RowMerge("MERGE", updates, rows.length - updates, kept));
+      write.prepared().expect(new RowMerge("MERGE", updates, rows.length - updates, RowMerge.Deletes.NONE, kept));
       write.chooseNumbering(List.of("k", "v", "note"), false);
       write.open();
       for (int i = 0; i < rows.length; i++) {
@@ -166,6 +166,22 @@ class MergeCommitTest extends WithDays {
         "changed a row that this MERGE would replace",
         () -> merge(write, 1, UPDATE, NEW_ROW));
     assertSum(sum);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, true", "c, false"})
+  void aCopyOfManyRowsFindsTheSameConflicts(String key, boolean conflicts) throws Exception {
+    create(KEYS);
+    sql("INSERT INTO {} SELECT '2026-01-12T07', 'k' || x, 0, null FROM long_sequence(30000)");
+    DrivenWrite write = reading();
+    assertTrue(wasSent("LIMIT 0"));
+    sql("INSERT INTO {} VALUES ('2026-01-12T05', '%s', 1, 'other')".formatted(key));
+    if (conflicts) {
+      assertRefused("changed a row that this MERGE", () -> merge(write, 1, UPDATE));
+    } else {
+      merge(write, 1, UPDATE);
+    }
+    assertSum(conflicts ? 120 : 122);
   }
 
   @Test

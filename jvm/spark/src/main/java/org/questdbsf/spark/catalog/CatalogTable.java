@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Identifier;
@@ -52,6 +53,7 @@ import org.questdbsf.spark.write.ShuffledWrite;
 import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.RowMerge;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 public final class CatalogTable
@@ -385,14 +387,17 @@ public final class CatalogTable
   }
 
   @Override
-  public Runnable prepare(RowChange change) {
+  public Supplier<RowMerge> prepare(RowChange change) {
     MergeRun run =
         SinkException.raised(
             () -> {
               changeable(table);
               return new MergeRun(options, read, change, () -> committed(false));
             });
-    return () -> SqlSettings.around(cached.catalog(), run);
+    return () -> {
+      SqlSettings.around(cached.catalog(), run);
+      return run.counts();
+    };
   }
 
   @Override

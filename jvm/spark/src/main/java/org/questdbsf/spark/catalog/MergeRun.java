@@ -16,7 +16,9 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
+import org.questdbsf.spark.internals.ChangeResult;
 import org.questdbsf.spark.internals.MergeRejections;
+import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.internals.RowChange;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.LocalZones;
@@ -27,7 +29,7 @@ import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.RowMerge;
 
-/** Runs a MERGE or an UPDATE: computes its rows, and stores them through a staging table. */
+/** Runs a {@link RowChange}: computes its rows, and stores them through a staging table. */
 final class MergeRun implements Runnable {
   private static final int MAX_CAUSES = 16;
 
@@ -38,6 +40,7 @@ final class MergeRun implements Runnable {
   private final MergeRejections rejections;
   private final SfOptions options;
   private final Runnable refreshOtherNames;
+  private RowMerge counts;
 
   /** Rejects what no rows could make work. */
   MergeRun(CatalogOptions catalog, ReadTable read, RowChange change, Runnable refreshOtherNames) {
@@ -58,8 +61,11 @@ final class MergeRun implements Runnable {
           "its catalog has sf_dir, where rows could wait and arrive after the statement",
           "Send those rows with questdb-sf slots drain, and use a second catalog without sf_dir.");
     }
+    if (change.deletes()) {
+      OptionRules.checkOverwrite(Insertion.byDefault(options, SfOption.ALLOW_TRUNCATE, "on"));
+    }
     for (String column : read.shiftableColumns()) {
-      if (change.updates() && table.dedupKeys().contains(column)) {
+      if (change.changesStoredRows() && table.dedupKeys().contains(column)) {
         throw rejections.of(
             "Spark's type cannot tell all stored values of the key '%s' apart".formatted(column),
             howToReadExactly(read.zoneOf(column)));
@@ -73,6 +79,11 @@ final class MergeRun implements Runnable {
         ? RowMerge.READ_EXACTLY
         : "Use a catalog with record_types=off and ntz_zone=%s, and without nanos and column_types."
             .formatted(zone);
+  }
+
+  /** What the last {@link #run} has changed. */
+  RowMerge counts() {
+    return counts;
   }
 
   @Override
@@ -113,12 +124,13 @@ final class MergeRun implements Runnable {
             "Let a new row replace the stored one. " + rejections.table().howToGiveKeys());
       }
       run.prepared().beginMerge();
-      try (RowChange.Result rows = change.compute(read, columns(), query -> guard(run, query))) {
-        if (rows.counts().rows() == 0) {
+      try (ChangeResult rows = change.compute(read, columns(), query -> guard(run, query))) {
+        counts = rows.counts();
+        if (counts.rows() == 0) {
           run.succeedWithoutChange();
           return;
         }
-        run.prepared().expect(rows.counts());
+        run.prepared().expect(counts);
         rows.appendTo(new MergeSink(rejections.table(), change.session(), options, read, run));
       }
     } finally {
@@ -132,7 +144,7 @@ final class MergeRun implements Runnable {
 
   /** An insert undoes no change of a row that was read, and the commit checks its keys. */
   private void guard(StagedRun run, RowChange.Query query) {
-    if (change.updates()) {
+    if (change.changesStoredRows()) {
       OwnReads reads = new OwnReads(query.reads(), table.name(), read::servers);
       Replacement.run(
           catalog,

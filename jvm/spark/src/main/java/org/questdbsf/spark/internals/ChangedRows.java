@@ -25,20 +25,26 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.NullType;
 import org.apache.spark.sql.types.StringType;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.internals.Clause.Action;
 
 /**
- * Plans the whole rows that a MERGE or an UPDATE stores. The result has a row for each input row,
+ * Plans the rows that a {@link RowChange} stages. The result has a row for each input row,
  * with these columns:
  *
  * <ul>
- *   <li>{@code updates}: true for an update, false for an insert, and null if no clause applies.
+ *   <li>{@code action}: the ordinal of an {@link Action}, or null if no clause applies.
  *   <li>{@code fault}: the position in {@link #faults} of a reason to reject the row, or null. An
  *       error in a task would be retried, and would reach the user as another exception.
- *   <li>{@code c0}, {@code c1} and so on: the table's columns.
+ *   <li>{@code c0}, {@code c1} and so on: the table's columns. A deleted row has only those that
+ *       {@link #identifies} it.
  *   <li>{@code kept0} and so on, for each alterable column: whether an update leaves its value.
  * </ul>
  */
 final class ChangedRows {
+  static final int ACTION = 0;
+  static final int FAULT = 1;
+  static final int FIRST_VALUE = 2;
+
   private final List<Attribute> columns;
   private final RowChange.Columns facts;
   private final MergeRejections rejections;
@@ -62,37 +68,34 @@ final class ChangedRows {
     return faults.get(position).get();
   }
 
+  /** Whether a deleted row is staged with its value of a column: a key, or one without nulls. */
+  boolean identifies(Attribute column) {
+    return isAmong(facts.keys(), column.name()) || isAmong(facts.withoutNulls(), column.name());
+  }
+
   /**
    * Each step is a projection, so that a condition or a value with {@code rand()} is computed once.
-   *
-   * @param time the target's timestamp, which is null in an input row that has no match
    */
-  LogicalPlan plan(LogicalPlan input, List<Clause> clauses, Attribute time) {
-    Alias chosen = Plans.alias(firstThatApplies(clauses, time), "clause");
-    LogicalPlan withClause = adding(List.of(chosen), input);
+  LogicalPlan plan(MergeInput input, List<Clause> clauses) {
+    Alias chosen = Plans.alias(firstThatApplies(clauses, input), "clause");
+    LogicalPlan withClause = Plans.adding(List.of(chosen), input.rows());
     List<Alias> computed = new ArrayList<>();
     List<Clause> ready = new ArrayList<>();
     for (Clause clause : clauses) {
       Expression applies = new EqualNullSafe(chosen.toAttribute(), number(ready.size()));
       Map<Integer, Expression> values = new HashMap<>();
       clause.values().forEach((at, value) -> values.put(at, once(value, applies, computed)));
-      ready.add(new Clause(clause.updates(), applies, values));
+      ready.add(clause.with(applies, values));
     }
-    return Plans.project(output(ready), adding(computed, withClause));
-  }
-
-  private static LogicalPlan adding(List<Alias> more, LogicalPlan input) {
-    List<Expression> all = new ArrayList<>(Trees.output(input));
-    all.addAll(more);
-    return Plans.project(all, input);
+    return Plans.project(output(ready), Plans.adding(computed, withClause));
   }
 
   /** A condition is evaluated only for the rows of its kind of clause, because it may fail. */
-  private static Expression firstThatApplies(List<Clause> clauses, Attribute time) {
+  private static Expression firstThatApplies(List<Clause> clauses, MergeInput input) {
     Expression first = Plans.nullOf(DataTypes.IntegerType);
     for (int i = clauses.size() - 1; i >= 0; i--) {
       Clause clause = clauses.get(i);
-      Expression ofKind = clause.updates() ? new IsNotNull(time) : new IsNull(time);
+      Expression ofKind = input.isOf(clause.when());
       first = new If(new If(ofKind, clause.condition(), Plans.truth(false)), number(i), first);
     }
     return first;
@@ -109,12 +112,13 @@ final class ChangedRows {
 
   /** Takes clauses whose conditions exclude each other, and are never null. */
   private List<Expression> output(List<Clause> clauses) {
-    Expression updates = Plans.nullOf(DataTypes.BooleanType);
+    Expression action = Plans.nullOf(DataTypes.IntegerType);
     for (Clause clause : clauses) {
-      updates = new If(clause.condition(), Plans.truth(clause.updates()), updates);
+      action = new If(clause.condition(), number(clause.action().ordinal()), action);
     }
-    Expression isUpdate = new EqualNullSafe(updates, Plans.truth(true));
-    List<Expression> output = new ArrayList<>(List.of(Plans.alias(updates, "updates")));
+    Expression isUpdate = is(action, Action.UPDATE);
+    List<Expression> output = new ArrayList<>(List.of(Plans.alias(action, "action")));
+    Expression[] kept = new Expression[facts.alterable().size()];
     for (int i = 0; i < columns.size(); i++) {
       Attribute column = columns.get(i);
       Expression value = Plans.nullOf(column.dataType());
@@ -124,32 +128,41 @@ final class ChangedRows {
       output.add(Plans.alias(value, "c" + i));
       int alterable = facts.alterable().indexOf(column.name());
       if (alterable >= 0) {
-        output.add(Plans.alias(new And(isUpdate, same(value, column)), "kept" + alterable));
+        kept[alterable] = Plans.alias(new And(isUpdate, same(value, column)), "kept" + alterable);
       }
     }
     Expression fault = Plans.nullOf(DataTypes.IntegerType);
     for (int i = faults.size() - 1; i >= 0; i--) {
       fault = new If(faultConditions.get(i), number(i), fault);
     }
-    output.add(Plans.alias(fault, "fault"));
+    output.add(FAULT, Plans.alias(fault, "fault"));
+    output.addAll(List.of(kept));
     return output;
+  }
+
+  /** Whether a value of the column {@code action} stands for this one. */
+  static Expression is(Expression action, Action wanted) {
+    return new EqualNullSafe(action, number(wanted.ordinal()));
   }
 
   private Expression valueOf(Clause clause, int position) {
     Attribute column = columns.get(position);
     String name = column.name();
     Expression given = clause.values().get(position);
-    if (given == null && clause.updates()) {
+    boolean updates = clause.action() == Action.UPDATE;
+    if (clause.action() == Action.DELETE) {
+      return identifies(column) ? column : Plans.nullOf(column.dataType());
+    } else if (given == null && updates) {
       return column;
     }
     Expression value =
         given == null ? Plans.nullOf(column.dataType()) : converted(given, column, clause);
     boolean isKey = isAmong(facts.keys(), name);
     if (isKey && name.equalsIgnoreCase(Names.ROW_ID)) {
-      value = new If(new IsNull(value), clause.updates() ? column : new Uuid(), value);
+      value = new If(new IsNull(value), updates ? column : new Uuid(), value);
     }
     boolean isTime = name.equals(facts.time());
-    if (isKey && clause.updates()) {
+    if (isKey && updates) {
       rejectIf(clause, new Not(same(value, column)), () -> rejections.changedKey(name, isTime));
     } else if (isAmong(facts.withoutNulls(), name)) {
       rejectIf(clause, new IsNull(value), () -> rejections.nullValue(name, isTime));

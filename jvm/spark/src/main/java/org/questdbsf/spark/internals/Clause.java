@@ -8,43 +8,101 @@ import org.apache.spark.sql.catalyst.expressions.Cast;
 import org.apache.spark.sql.catalyst.expressions.Cast$;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.plans.logical.Assignment;
+import org.apache.spark.sql.catalyst.plans.logical.DeleteAction;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.MergeAction;
+import org.apache.spark.sql.catalyst.plans.logical.MergeIntoTable;
 import org.apache.spark.sql.catalyst.plans.logical.UpdateAction;
+import org.apache.spark.sql.catalyst.plans.logical.UpdateTable;
 import org.apache.spark.sql.types.DataType;
+import java.util.ArrayList;
 
 /**
- * A WHEN clause of a MERGE, or the SET of an UPDATE.
+ * A WHEN clause of a MERGE, the SET of an UPDATE, or a DELETE.
  *
- * @param updates false for an insert
  * @param values the assigned values before any implicit cast, by the positions of their columns
  */
-record Clause(boolean updates, Expression condition, Map<Integer, Expression> values) {
-  static Clause of(MergeAction action, List<Attribute> columns, MergeRejections rejections) {
+record Clause(When when, Action action, Expression condition, Map<Integer, Expression> values) {
+  /** The rows to which a clause applies. Each has the name of its list in Spark's plan. */
+  enum When {
+    MATCHED("matchedActions"),
+    NOT_MATCHED("notMatchedActions"),
+    NOT_MATCHED_BY_SOURCE("notMatchedBySourceActions");
+
+    private final String member;
+
+    When(String member) {
+      this.member = member;
+    }
+
+    List<MergeAction> actionsOf(LogicalPlan merge) {
+      return Plans.list(merge, member, MergeAction.class);
+    }
+  }
+
+  /** What a clause does with a row. */
+  enum Action {
+    UPDATE,
+    INSERT,
+    DELETE
+  }
+
+  /** The clauses of a statement, in their order. */
+  static List<Clause> allOf(
+      LogicalPlan statement, List<Attribute> columns, MergeRejections rejections) {
+    if (!(statement instanceof MergeIntoTable)) {
+      Action action = statement instanceof UpdateTable ? Action.UPDATE : Action.DELETE;
+      Map<Integer, Expression> values =
+          action == Action.UPDATE ? valuesOf(statement, columns, rejections) : Map.of();
+      return List.of(new Clause(When.MATCHED, action, Plans.truth(true), values));
+    }
+    List<Clause> clauses = new ArrayList<>();
+    for (When when : When.values()) {
+      when.actionsOf(statement).forEach(one -> clauses.add(of(when, one, columns, rejections)));
+    }
+    return clauses;
+  }
+
+  private static Clause of(
+      When when, MergeAction given, List<Attribute> columns, MergeRejections rejections) {
     Expression condition =
-        action.condition().isDefined() ? action.condition().get() : Plans.truth(true);
-    return new Clause(
-        action instanceof UpdateAction, condition, valuesOf(action, columns, rejections));
+        given.condition().isDefined() ? given.condition().get() : Plans.truth(true);
+    if (given instanceof DeleteAction) {
+      return new Clause(when, Action.DELETE, condition, Map.of());
+    }
+    Action action = given instanceof UpdateAction ? Action.UPDATE : Action.INSERT;
+    return new Clause(when, action, condition, valuesOf(given, columns, rejections));
+  }
+
+  Clause with(Expression newCondition, Map<Integer, Expression> newValues) {
+    return new Clause(when, action, newCondition, newValues);
   }
 
   /** Takes a clause or an UPDATE. */
-  static Map<Integer, Expression> valuesOf(
+  private static Map<Integer, Expression> valuesOf(
       Object node, List<Attribute> columns, MergeRejections rejections) {
     Map<Integer, Expression> values = new HashMap<>();
     for (Assignment assignment : Plans.list(node, "assignments", Assignment.class)) {
       int position = positionOf(assignment.key(), columns);
-      Expression value = uncast(assignment.value());
-      if (position < 0 || values.put(position, value) != null) {
+      if (position < 0 || values.containsKey(position)) {
         throw rejections.unclearAssignment(assignment.key().sql());
       }
-      DataType own = columns.get(position).dataType();
-      if (NanosAsTimes.isNanos(columns.get(position)) && NanosAsTimes.isNotNanos(value)) {
-        throw rejections.notNanos(columns.get(position).name());
-      }
-      if (!Cast$.MODULE$.canANSIStoreAssign(value.dataType(), own)) {
-        throw rejections.otherType(columns.get(position).name(), value.dataType(), own);
-      }
+      values.put(position, assignable(uncast(assignment.value()), columns.get(position), rejections));
     }
     return values;
+  }
+
+  private static Expression assignable(
+      Expression value, Attribute column, MergeRejections rejections) {
+    DataType own = column.dataType();
+    if (NanosAsTimes.isNanos(column) && NanosAsTimes.isNotNanos(value)) {
+      throw rejections.notNanos(column.name());
+    }
+    if (Cast$.MODULE$.canANSIStoreAssign(value.dataType(), own)) {
+      return value;
+    }
+    return TextLiterals.exactly(value, own)
+        .orElseThrow(() -> rejections.otherType(column.name(), value.dataType(), own));
   }
 
   private static int positionOf(Expression key, List<Attribute> columns) {

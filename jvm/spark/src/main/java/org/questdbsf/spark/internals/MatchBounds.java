@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
@@ -18,7 +19,7 @@ import org.apache.spark.sql.catalyst.expressions.EqualNullSafe;
 import org.apache.spark.sql.catalyst.expressions.EqualTo;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.GreaterThanOrEqual;
-import org.apache.spark.sql.catalyst.expressions.In;
+import org.apache.spark.sql.catalyst.expressions.InSet;
 import org.apache.spark.sql.catalyst.expressions.IsNull;
 import org.apache.spark.sql.catalyst.expressions.LessThanOrEqual;
 import org.apache.spark.sql.catalyst.expressions.Literal;
@@ -34,48 +35,42 @@ import org.apache.spark.sql.types.ArrayType;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.IntegralType;
-import scala.Option;
+import org.questdbsf.spark.internals.SourceValues.Range;
 
 /**
  * Finds a filter for the target of a MERGE that keeps every row which ON can match, so that QuestDB
  * returns few others. It lists the source's values for each column that ON equates. If there are
  * too many, it takes their ranges for the timestamp and for integers.
  *
- * @param source is materialized
- * @param sourceRows how many rows that has
+ * @param source is materialized, or will be by the first job that reads it
  */
-record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
-  /** The longest list that a read pushes down. */
-  private static final int MAX_VALUES = 1_000;
-
+record MatchBounds(SparkSession session, LogicalPlan source) {
   private static final int MAX_RANGES = 32;
 
   /** A column of the target, and the source's value that it must equal. */
   private record Equation(Attribute column, Expression value, boolean matchesNull) {}
 
-  /** Both ends are included, and are in Spark's own form of the column's type. */
-  record Range(Number first, Number last) {}
+  /**
+   * The target's rows that pass the filter.
+   *
+   * @param areFew false if they may be most of the table
+   */
+  record Candidates(LogicalPlan rows, boolean areFew) {}
 
-  /** The target's rows that pass the filter. */
-  LogicalPlan candidates(Expression on, LogicalPlan target, Attribute time) {
+  /** Takes the name of the designated timestamp. Reads the whole source in one job. */
+  Candidates candidates(Expression on, LogicalPlan target, String time) {
     List<Equation> equations = equationsIn(on, target).toList();
-    List<Optional<Expression>> lists = listed(equations);
-    boolean isNarrow = !lists.isEmpty() && lists.stream().allMatch(Optional::isPresent);
+    List<SourceValues> found = valuesOf(equations, time);
+    boolean areFew = !found.isEmpty() && found.stream().allMatch(one -> one.listed().isPresent());
     LogicalPlan rows = target;
     for (int i = 0; i < equations.size(); i++) {
-      Equation equation = equations.get(i);
-      boolean isTime = equation.column.semanticEquals(time);
-      Optional<Expression> bound =
-          lists.get(i).or(() -> isTime ? ranged(equation) : spanned(equation));
+      Optional<Expression> bound = bound(equations.get(i), found.get(i));
       if (bound.isPresent()) {
         rows = new Filter(bound.get(), rows);
-        isNarrow |= isTime;
+        areFew |= equations.get(i).column.name().equals(time);
       }
     }
-    // The semi-join keeps the outer join from shuffling the whole table.
-    return isNarrow
-        ? rows
-        : new Join(rows, source, LeftSemi$.MODULE$, Option.apply(on), JoinHint.NONE());
+    return new Candidates(rows, areFew);
   }
 
   private Stream<Equation> equationsIn(Expression part, LogicalPlan target) {
@@ -101,96 +96,70 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
                     (Attribute) sides.get(i), sides.get(1 - i), part instanceof EqualNullSafe));
   }
 
-  private Dataset<Row> valuesOf(Equation equation) {
-    return Plans.rows(session, Plans.project(List.of(Plans.alias(equation.value, "k")), source));
-  }
-
-  private InternalRow[] distinctValuesOf(Equation equation) {
-    return Sessions.rowsOf(valuesOf(equation).distinct().limit(MAX_VALUES + 1));
-  }
-
-  /** A list for each equation, unless it has too many values. */
-  private List<Optional<Expression>> listed(List<Equation> equations) {
-    if (equations.isEmpty() || sourceRows > MAX_VALUES) {
-      return equations.stream().map(one -> listed(one, distinctValuesOf(one), 0)).toList();
-    }
-    // A few rows are not worth a job with a shuffle for each column.
+  private List<SourceValues> valuesOf(List<Equation> equations, String time) {
     List<Alias> values = equations.stream().map(one -> Plans.alias(one.value, "k")).toList();
-    InternalRow[] rows = Sessions.rowsOf(Plans.rows(session, Plans.project(values, source)));
-    return IntStream.range(0, equations.size())
-        .mapToObj(i -> listed(equations.get(i), rows, i))
-        .toList();
+    SourceValues[] none =
+        equations.stream()
+            .map(one -> new SourceValues(one.value.dataType(), bucketWidth(one.column, time)))
+            .toArray(SourceValues[]::new);
+    return List.of(
+        RowFold.of(
+            Plans.rows(session, Plans.project(values, source)).queryExecution().toRdd(),
+            none,
+            (all, row) -> IntStream.range(0, all.length).forEach(i -> all[i].add(row, i)),
+            (all, more) -> IntStream.range(0, all.length).forEach(i -> all[i].add(more[i]))));
   }
 
-  private static Optional<Expression> listed(Equation equation, InternalRow[] rows, int at) {
-    if (rows.length > MAX_VALUES) {
-      return Optional.empty();
+  /** An hour of the timestamp, or all of an integer's values. */
+  private static long bucketWidth(Attribute column, String time) {
+    DataType type = column.dataType();
+    if (!column.name().equals(time)) {
+      return type instanceof IntegralType ? Long.MAX_VALUE : 0;
+    } else if (type.equals(DataTypes.TimestampType) || type.equals(DataTypes.TimestampNTZType)) {
+      return TimeUnit.HOURS.toMicros(1);
+    } else if (type.equals(DataTypes.LongType)) {
+      return TimeUnit.HOURS.toNanos(1);
     }
-    DataType type = equation.value.dataType();
-    List<Object> values =
-        Stream.of(rows).map(row -> row.isNullAt(at) ? null : row.get(at, type)).distinct().toList();
-    List<Literal> literals =
-        values.stream().filter(Objects::nonNull).map(value -> new Literal(value, type)).toList();
-    Expression listed =
-        literals.isEmpty()
-            ? Plans.truth(false)
-            : Plans.construct(In.class, equation.column, Scala.sequence(literals));
-    boolean needsNulls = equation.matchesNull && literals.size() < values.size();
-    return Optional.of(needsNulls ? new Or(listed, new IsNull(equation.column)) : listed);
+    return type.equals(DataTypes.DateType) ? 1 : 0; // as for Spark's types with nanoseconds
   }
 
-  /** From the least value to the greatest; empty unless they are integers. */
-  private Optional<Expression> spanned(Equation equation) {
-    DataType type = equation.value.dataType();
-    if (!(type instanceof IntegralType)) {
-      return Optional.empty();
-    }
-    InternalRow ends = Sessions.onlyRow(valuesOf(equation).selectExpr("min(k)", "max(k)"));
-    Expression span =
-        within(equation, new Range((Number) ends.get(0, type), (Number) ends.get(1, type)));
-    return Optional.of(equation.matchesNull ? new Or(span, new IsNull(equation.column)) : span);
+  private static Optional<Expression> bound(Equation equation, SourceValues values) {
+    Optional<Expression> bound =
+        values
+            .listed()
+            .map(listed -> among(equation.column, listed))
+            .or(
+                () ->
+                    fewer(values.ranges(), MAX_RANGES).stream()
+                        .map(range -> within(equation.column, range))
+                        .reduce(Or::new));
+    boolean needsNulls = equation.matchesNull && values.hasNull();
+    return needsNulls ? bound.map(own -> new Or(own, new IsNull(equation.column))) : bound;
   }
 
-  private static Expression within(Equation equation, Range range) {
-    DataType type = equation.value.dataType();
+  /** A set has no child for each value, which each of Spark's rules would visit. */
+  private static Expression among(Attribute column, List<Object> values) {
+    return values.isEmpty()
+        ? Plans.truth(false)
+        : Plans.construct(InSet.class, column, Plans.call(Scala.sequence(values), "toSet"));
+  }
+
+  private static Expression within(Attribute column, Range range) {
     return new And(
-        new GreaterThanOrEqual(equation.column, new Literal(range.first, type)),
-        new LessThanOrEqual(equation.column, new Literal(range.last, type)));
-  }
-
-  /** The first and the last timestamp of each hour. A designated timestamp is never null. */
-  private Optional<Expression> ranged(Equation equation) {
-    DataType type = equation.value.dataType();
-    String hour =
-        type.equals(DataTypes.LongType)
-            ? "k div 3600000000000"
-            : "date_trunc('HOUR', CAST(k AS TIMESTAMP))";
-    InternalRow[] hours =
-        Sessions.rowsOf(
-            valuesOf(equation)
-                .where("k IS NOT NULL")
-                .groupBy(functions.expr(hour))
-                .agg(functions.expr("min(k)"), functions.expr("max(k)")));
-    List<Range> ranges = new ArrayList<>();
-    for (InternalRow row : hours) {
-      if (!(row.get(1, type) instanceof Number first && row.get(2, type) instanceof Number last)) {
-        return Optional.empty(); // as for Spark's types with nanoseconds
-      }
-      ranges.add(new Range(first, last));
-    }
-    return fewer(ranges, MAX_RANGES).stream().map(range -> within(equation, range)).reduce(Or::new);
+        new GreaterThanOrEqual(column, new Literal(range.first(), column.dataType())),
+        new LessThanOrEqual(column, new Literal(range.last(), column.dataType())));
   }
 
   /** Covers the ranges with at most so many, by closing the narrowest gaps. */
   static List<Range> fewer(List<Range> ranges, int most) {
     List<Range> sorted =
-        ranges.stream().sorted(Comparator.comparingLong(one -> one.first.longValue())).toList();
+        ranges.stream().sorted(Comparator.comparingLong(one -> one.first().longValue())).toList();
     List<Integer> starts =
         IntStream.range(1, sorted.size())
             .boxed()
             .sorted(
                 Comparator.comparingDouble(
-                    i -> sorted.get(i - 1).last.doubleValue() - sorted.get(i).first.doubleValue()))
+                    i -> sorted.get(i - 1).last().doubleValue() - sorted.get(i).first().doubleValue()))
             .limit(most - 1)
             .toList();
     List<Range> joined = new ArrayList<>();
@@ -198,8 +167,8 @@ record MatchBounds(SparkSession session, LogicalPlan source, long sourceRows) {
       Range next = sorted.get(i);
       if (i == 0 || starts.contains(i)) {
         joined.add(next);
-      } else if (next.last.longValue() > joined.get(joined.size() - 1).last.longValue()) {
-        joined.add(new Range(joined.remove(joined.size() - 1).first, next.last));
+      } else if (next.last().longValue() > joined.get(joined.size() - 1).last().longValue()) {
+        joined.add(new Range(joined.remove(joined.size() - 1).first(), next.last()));
       }
     }
     return joined;

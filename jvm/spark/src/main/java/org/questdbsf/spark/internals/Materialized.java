@@ -3,6 +3,7 @@ package org.questdbsf.spark.internals;
 import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.execution.LogicalRDD;
 
@@ -31,7 +32,7 @@ public final class Materialized implements AutoCloseable {
     return rdd().count();
   }
 
-  private RDD<?> rdd() {
+  RDD<InternalRow> rdd() {
     return ((LogicalRDD) plan()).rdd();
   }
 

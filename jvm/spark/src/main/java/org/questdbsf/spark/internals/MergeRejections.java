@@ -10,10 +10,10 @@ import org.apache.spark.sql.types.IntegralType;
 import org.apache.spark.sql.types.StructField;
 
 /**
- * Words why a MERGE or an UPDATE cannot run. Programs catch these errors and fall back to an
+ * Words why a {@link RowChange} cannot run. Programs catch these errors and fall back to an
  * append, so all have the code SPARK_UNSUPPORTED.
  *
- * @param statement MERGE or UPDATE
+ * @param statement MERGE, UPDATE or DELETE
  */
 public record MergeRejections(String statement, WriteTarget table) {
   private static final String BY_CONDITION =
@@ -27,6 +27,12 @@ public record MergeRejections(String statement, WriteTarget table) {
   }
 
   RuntimeException noKeys() {
+    if (statement.equals("DELETE")) {
+      return of(
+          "it has a subquery, and the table has no deduplication keys to find the rows by",
+          "Collect the subquery's values, and pass them as a list; see \"Delete by a subquery\" in"
+              + " `questdb-sf manual merge`.");
+    }
     String inQuestDb =
         statement.equals("UPDATE")
             ? "Run it in QuestDB's web console or with questdb-sf sql, without the catalog's name,"
@@ -47,26 +53,6 @@ public record MergeRejections(String statement, WriteTarget table) {
     return of(
         "it was not named as a table of the catalog",
         "Name the table itself, as in questdb.TABLE. See `questdb-sf manual catalog`.");
-  }
-
-  RuntimeException deleteClause() {
-    return of(
-        "a DELETE clause is not supported",
-        "Set a flag column instead, or collect the values and run a DELETE; see \"Delete by a"
-            + " subquery\" in `questdb-sf manual merge`. "
-            + otherWays());
-  }
-
-  RuntimeException bySource() {
-    return of(
-        "WHEN NOT MATCHED BY SOURCE is not supported",
-        "To make some rows equal the source, use INSERT INTO ... REPLACE WHERE. To flag the rows"
-            + " that the source lacks, run an UPDATE with NOT EXISTS.");
-  }
-
-  private String otherWays() {
-    return "Use INSERT INTO to replace whole rows by their dedup_keys %s. %s"
-        .formatted(table.keys(), BY_CONDITION);
   }
 
   RuntimeException schemaEvolution() {

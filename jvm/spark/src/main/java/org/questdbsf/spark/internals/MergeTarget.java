@@ -1,9 +1,12 @@
 package org.questdbsf.spark.internals;
 
-/** A table that can run a MERGE and an UPDATE. */
+import java.util.function.Supplier;
+import org.questdbsf.staged.request.RowMerge;
+
+/** A table that can run a {@link RowChange}. */
 public interface MergeTarget extends WriteTarget {
   /** Rejects a statement that cannot work, or returns what runs it. Reads and changes no row. */
-  Runnable prepare(RowChange change);
+  Supplier<RowMerge> prepare(RowChange change);
 
   /** Whether the catalog lets an append add columns, as with {@code mergeSchema}. */
   boolean addsColumns();

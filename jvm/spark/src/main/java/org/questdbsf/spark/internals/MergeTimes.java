@@ -116,7 +116,7 @@ final class MergeTimes {
               zoneOf(value, columns.get(at));
               values.put(at, converted(converted(value), columns.get(at)));
             });
-    return new Clause(clause.updates(), converted(clause.condition()), values);
+    return clause.with(converted(clause.condition()), values);
   }
 
   private Expression converted(Expression expression) {

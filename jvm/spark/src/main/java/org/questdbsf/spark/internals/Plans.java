@@ -2,6 +2,7 @@ package org.questdbsf.spark.internals;
 
 import java.lang.reflect.InvocationTargetException;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -41,6 +42,13 @@ final class Plans {
 
   static LogicalPlan project(List<? extends Expression> named, LogicalPlan input) {
     return construct(Project.class, Scala.sequence(named), input);
+  }
+
+  /** Puts more columns after those of a plan. */
+  static LogicalPlan adding(List<Alias> more, LogicalPlan input) {
+    List<Expression> all = new ArrayList<>(Trees.output(input));
+    all.addAll(more);
+    return project(all, input);
   }
 
   static Alias alias(Expression value, String name) {

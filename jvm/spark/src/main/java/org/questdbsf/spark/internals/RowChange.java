@@ -32,17 +32,15 @@ import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.staged.request.RowMerge;
 import scala.Option;
 
-/** A resolved MERGE or UPDATE, and the Spark jobs that compute the rows which it stores. */
+/**
+ * A resolved MERGE, UPDATE, or DELETE with a subquery, and the Spark jobs that compute the rows
+ * which it changes.
+ */
 public final class RowChange {
-  /**
-   * Without adaptive execution, a join leaves hundreds of tiny tasks, and each is a transaction.
-   */
-  private static final long ROWS_OF_TASK = 50_000;
-
   /**
    * What the statement must know of its table's columns, by their names.
    *
-   * @param time the designated timestamp
+   * @param time the designated timestamp, which Spark may not see
    * @param keys the deduplication keys, with the timestamp
    * @param withoutNulls those for which a null is rejected
    * @param padded those of the type CHAR(n)
@@ -61,7 +59,7 @@ public final class RowChange {
    * A query of the statement that is about to run. Its reads are empty if they are unknown.
    *
    * @param written its plan before the {@link StatementClock} has put in any cached rows
-   * @param matches false for the source of a MERGE
+   * @param matches false for the source; see {@link MergeInput}
    */
   public record Query(Dataset<Row> rows, LogicalPlan written, boolean matches) {
     public Optional<List<QuestDbRead>> reads() {
@@ -72,40 +70,6 @@ public final class RowChange {
     public Optional<List<QuestDbRead>> scans() {
       LogicalPlan optimized = rows.queryExecution().optimizedPlan();
       return Hook.LINEAGE.attempt(() -> Lineage.ofOptimized(optimized));
-    }
-  }
-
-  /** The rows to store, which stay on the executors until this is closed. */
-  public final class Result implements AutoCloseable {
-    private final Materialized all;
-    private final RowMerge counts;
-
-    private Result(Materialized all, RowMerge counts) {
-      this.all = all;
-      this.counts = counts;
-    }
-
-    public RowMerge counts() {
-      return counts;
-    }
-
-    /** Appends the rows, with the table's columns in their order. */
-    public void appendTo(WriteTarget sink) {
-      int tasks = (int) Math.min(Integer.MAX_VALUE, counts.rows() / ROWS_OF_TASK + 1);
-      String[] values = numbered("c%s", columns.size()).toArray(String[]::new);
-      LogicalPlan rows =
-          all.rows()
-              .where("updates IS NOT NULL")
-              .selectExpr(values)
-              .coalesce(tasks)
-              .queryExecution()
-              .analyzed();
-      Plans.rows(session, append(over(sink), rows)).queryExecution().assertCommandExecuted();
-    }
-
-    @Override
-    public void close() {
-      all.close();
     }
   }
 
@@ -129,14 +93,7 @@ public final class RowChange {
     this.target = target;
     this.rejections = rejections;
     this.columns = Trees.output(target);
-    this.clauses =
-        statement instanceof UpdateTable
-            ? List.of(
-                new Clause(
-                    true, Plans.truth(true), Clause.valuesOf(statement, columns, rejections)))
-            : RowChangeRule.actionsOf(statement).stream()
-                .map(action -> Clause.of(action, columns, rejections))
-                .toList();
+    this.clauses = Clause.allOf(statement, columns, rejections);
   }
 
   public SparkSession session() {
@@ -159,8 +116,13 @@ public final class RowChange {
   }
 
   /** False for a MERGE that only inserts. */
-  public boolean updates() {
-    return clauses.stream().anyMatch(Clause::updates);
+  public boolean changesStoredRows() {
+    return clauses.stream().anyMatch(clause -> clause.action() != Clause.Action.INSERT);
+  }
+
+  /** Whether it has a clause that deletes rows, whatever that will match. */
+  public boolean deletes() {
+    return clauses.stream().anyMatch(clause -> clause.action() == Clause.Action.DELETE);
   }
 
   /**
@@ -169,33 +131,30 @@ public final class RowChange {
    * @param stored reads the target. It equals no table in Spark's cache, whose rows may be stale
    * @param beforeEach is called just before each query that may read the target
    */
-  public Result compute(Table stored, Columns facts, Consumer<Query> beforeEach) {
+  public ChangeResult compute(Table stored, Columns facts, Consumer<Query> beforeEach) {
     LogicalPlan source =
-        statement instanceof MergeIntoTable merge
-            ? RowChangeRule.inScope(plan, merge.sourceTable())
-            : null;
+        MergeInput.sourceOf(statement).map(own -> RowChangeRule.inScope(plan, own)).orElse(null);
     StatementClock now = new StatementClock(plan, source).stopped(session);
-    Supplier<Query> ofSource =
-        () -> new Query(Plans.rows(session, now.source()), source, /* matches= */ false);
+    Optional<Query> ofSource =
+        Optional.ofNullable(source)
+            .map(written -> new Query(Plans.rows(session, now.source()), written, false));
     return new RowChange(session, now.statement(), target, rejections)
-        .computeWith(ofSource, stored, facts, beforeEach);
+        .computeWith(ofSource, over(stored), facts, beforeEach);
   }
 
-  private Result computeWith(
-      Supplier<Query> ofSource, Table stored, Columns facts, Consumer<Query> beforeEach) {
-    Attribute time = columns.stream().filter(c -> c.name().equals(facts.time())).toList().get(0);
+  private ChangeResult computeWith(
+      Optional<Query> ofSource, LogicalPlan stored, Columns facts, Consumer<Query> beforeEach) {
     Expression on =
         statement instanceof MergeIntoTable into ? into.mergeCondition() : Plans.truth(true);
     MergeTimes times = new MergeTimes(facts.zones(), rejections, columns, clauses, on);
-    if (!(statement instanceof MergeIntoTable merge)) {
-      Option<Expression> where = ((UpdateTable) statement).condition();
-      LogicalPlan rows = where.isDefined() ? new Filter(where.get(), over(stored)) : over(stored);
-      return computeFrom(rows, time, times, facts, beforeEach);
+    if (ofSource.isEmpty()) {
+      return computeFrom(MergeInput.filtered(statement, stored), times, facts, beforeEach);
     }
     // The source is used several times, and may give other rows each time.
     try (Materialized source = materialized(ofSource.get(), beforeEach)) {
-      LogicalPlan rows = joined(merge, times.on(), source, over(stored), time);
-      return computeFrom(rows, time, times, facts, beforeEach);
+      MergeInput rows =
+          MergeInput.joined(session, statement, times.on(), source, stored, facts.time());
+      return computeFrom(rows, times, facts, beforeEach);
     }
   }
 
@@ -204,74 +163,21 @@ public final class RowChange {
     return new Materialized(query.rows());
   }
 
-  /** The source's rows, each with the stored rows that it matches. */
-  private LogicalPlan joined(
-      MergeIntoTable merge,
-      Expression condition,
-      Materialized rows,
-      LogicalPlan stored,
-      Attribute time) {
-    long count = rows.compute();
-    LogicalPlan source = withColumnsOf(merge.sourceTable(), rows.plan());
-    Option<Expression> on = Option.apply(condition);
-    LogicalPlan candidates =
-        new MatchBounds(session, source, count).candidates(condition, stored, time);
-    boolean inserts = !clauses.stream().allMatch(Clause::updates);
-    JoinType type = inserts ? LeftOuter$.MODULE$ : Inner$.MODULE$;
-    return new Join(source, candidates, type, on, JoinHint.NONE());
-  }
-
-  /** The rest of the analysis may give columns new identities, as when it pads a CHAR(n). */
-  private static LogicalPlan withColumnsOf(LogicalPlan original, LogicalPlan rows) {
-    List<Attribute> wanted = Trees.output(original);
-    List<Attribute> given = Trees.output(rows);
-    List<Expression> named = new ArrayList<>();
-    for (int i = 0; i < wanted.size(); i++) {
-      boolean isSame = given.get(i).exprId().equals(wanted.get(i).exprId());
-      named.add(isSame ? given.get(i) : Plans.aliasAs(given.get(i), wanted.get(i)));
-    }
-    return Plans.project(named, rows);
-  }
-
-  private Result computeFrom(
-      LogicalPlan input,
-      Attribute time,
-      MergeTimes times,
-      Columns facts,
-      Consumer<Query> beforeEach) {
+  private ChangeResult computeFrom(
+      MergeInput input, MergeTimes times, Columns facts, Consumer<Query> beforeEach) {
     ChangedRows changed = new ChangedRows(columns, facts, rejections, times);
-    LogicalPlan query = RowChangeRule.inScope(plan, changed.plan(input, times.clauses(), time));
+    LogicalPlan query = RowChangeRule.inScope(plan, changed.plan(input, times.clauses()));
     Materialized rows =
         materialized(new Query(Plans.rows(session, query), query, /* matches= */ true), beforeEach);
-    Result result = null;
+    ChangeResult result = new ChangeResult(session, rows, columns, this::over);
     try {
-      result = new Result(rows, count(rows, changed, facts.alterable()));
+      result.count(rejections.statement(), changed, facts.alterable());
       return result;
     } finally {
-      if (result == null) {
-        rows.close();
+      if (result.counts() == null) {
+        result.close();
       }
     }
-  }
-
-  private RowMerge count(Materialized rows, ChangedRows changed, List<String> alterable) {
-    String[] aggregates =
-        Stream.concat(
-                Stream.of("min(fault)", "count_if(updates)", "count_if(NOT updates)"),
-                numbered("count_if(kept%s)", alterable.size()))
-            .toArray(String[]::new);
-    InternalRow counts = Sessions.onlyRow(rows.rows().selectExpr(aggregates));
-    if (!counts.isNullAt(0)) {
-      throw changed.fault(counts.getInt(0));
-    }
-    Map<String, Long> kept = new LinkedHashMap<>();
-    alterable.forEach(column -> kept.put(column, counts.getLong(3 + kept.size())));
-    kept.values().removeIf(count -> count == 0);
-    return new RowMerge(rejections.statement(), counts.getLong(1), counts.getLong(2), kept);
-  }
-
-  private static Stream<String> numbered(String format, int count) {
-    return IntStream.range(0, count).mapToObj(format::formatted);
   }
 
   /** The target's columns over another table. Without a name, Spark never loads that again. */
@@ -279,13 +185,5 @@ public final class RowChange {
     LogicalPlan relation = Trees.replacing(target, target.table(), table);
     relation = Trees.replacing(relation, target.catalog(), Option.empty());
     return Trees.replacing(relation, target.identifier(), Option.empty());
-  }
-
-  private static LogicalPlan append(LogicalPlan table, LogicalPlan rows) {
-    List<Object> arguments = new ArrayList<>(List.of(table, rows));
-    for (int i = 3; Scala.has(AppendData$.MODULE$, "byName$default$" + i); i++) {
-      arguments.add(Plans.call(AppendData$.MODULE$, "byName$default$" + i));
-    }
-    return (LogicalPlan) Plans.call(AppendData$.MODULE$, "byName", arguments.toArray());
   }
 }

@@ -10,7 +10,8 @@ import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.InputFileBlockLength;
 import org.apache.spark.sql.catalyst.expressions.InputFileBlockStart;
 import org.apache.spark.sql.catalyst.expressions.InputFileName;
-import org.apache.spark.sql.catalyst.plans.logical.DeleteAction;
+import org.apache.spark.sql.catalyst.expressions.SubqueryExpression;
+import org.apache.spark.sql.catalyst.plans.logical.DeleteFromTable;
 import org.apache.spark.sql.catalyst.plans.logical.Filter;
 import org.apache.spark.sql.catalyst.plans.logical.InsertStarAction;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
@@ -28,7 +29,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.qwp.Names;
 
 /**
- * Turns a MERGE or an UPDATE of the connector's table into a command, which does nothing until
+ * Turns a MERGE, an UPDATE, or a DELETE with a subquery into a command, which does nothing until
  * Spark runs it.
  *
  * <p>Spark resolves no column of a bare table that accepts any schema. So the rule first puts a
@@ -40,23 +41,10 @@ final class RowChangeRule {
 
   private RowChangeRule() {}
 
-  /** Spark's only command that Java can supply for both versions of Scala. */
-  private record Command(Runnable run) implements ExternalCommandRunner {
-    @Override
-    public String[] executeCommand(String text, CaseInsensitiveStringMap options) {
-      run.run();
-      return new String[0];
-    }
-
-    @Override
-    public String toString() {
-      return "questdb-sf";
-    }
-  }
-
   static LogicalPlan apply(SparkSession session, LogicalPlan plan) {
     LogicalPlan statement = statementOf(plan);
-    if (!(statement instanceof MergeIntoTable || statement instanceof UpdateTable)) {
+    String keyword = keywordOf(statement);
+    if (keyword == null) {
       return plan;
     }
     LogicalPlan target = Trees.children(statement).get(0);
@@ -65,8 +53,7 @@ final class RowChangeRule {
     if (table.isEmpty()) {
       return plan;
     }
-    var rejections =
-        new MergeRejections(statement instanceof UpdateTable ? "UPDATE" : "MERGE", table.get());
+    var rejections = new MergeRejections(keyword, table.get());
     if (!(bare(target) instanceof DataSourceV2Relation relation
         && relation.table() instanceof MergeTarget mergeTarget)) {
       throw rejections.notOfCatalog();
@@ -86,12 +73,23 @@ final class RowChangeRule {
       return plan;
     }
     rejectFileFunctions(statement, rejections);
-    Runnable run = mergeTarget.prepare(new RowChange(session, plan, relation, rejections));
-    return Plans.construct(
-        ExternalCommandExecutor.class,
-        new Command(run),
-        "%s %s, as one upsert".formatted(rejections.statement(), mergeTarget.name()),
-        Scala.emptyMap());
+    RowChange change = new RowChange(session, plan, relation, rejections);
+    String way = change.deletes() ? "an upsert or a rewrite of partitions" : "one upsert";
+    return ChangeCommand.of(
+        "%s %s, as %s".formatted(keyword, mergeTarget.name(), way),
+        statement instanceof MergeIntoTable,
+        mergeTarget.prepare(change));
+  }
+
+  /** Null for any other statement. QuestDB itself evaluates a DELETE without a subquery. */
+  private static String keywordOf(LogicalPlan statement) {
+    if (statement instanceof DeleteFromTable delete) {
+      return SubqueryExpression.hasSubquery(delete.condition()) ? "DELETE" : null;
+    }
+    if (statement instanceof UpdateTable) {
+      return "UPDATE";
+    }
+    return statement instanceof MergeIntoTable ? "MERGE" : null;
   }
 
   static LogicalPlan statementOf(LogicalPlan plan) {
@@ -133,22 +131,10 @@ final class RowChangeRule {
     if (!(statement instanceof MergeIntoTable)) {
       return;
     }
-    if (!Plans.list(statement, "notMatchedBySourceActions", MergeAction.class).isEmpty()) {
-      throw rejections.bySource();
-    }
-    if (actionsOf(statement).stream().anyMatch(DeleteAction.class::isInstance)) {
-      throw rejections.deleteClause();
-    }
     String evolves = "withSchemaEvolution"; // from Spark 4.0
     if (Scala.has(statement, evolves) && (Boolean) Plans.call(statement, evolves)) {
       throw rejections.schemaEvolution();
     }
-  }
-
-  static List<MergeAction> actionsOf(LogicalPlan merge) {
-    return Stream.of("matchedActions", "notMatchedActions")
-        .flatMap(kind -> Plans.list(merge, kind, MergeAction.class).stream())
-        .toList();
   }
 
   /**
@@ -163,7 +149,8 @@ final class RowChangeRule {
       MergeTarget table,
       MergeRejections rejections) {
     if (!(statement instanceof MergeIntoTable merge)
-        || actionsOf(merge).stream()
+        || Stream.of(Clause.When.values())
+            .flatMap(when -> when.actionsOf(merge).stream())
             .noneMatch(one -> one instanceof UpdateStarAction || one instanceof InsertStarAction)) {
       return statement;
     }

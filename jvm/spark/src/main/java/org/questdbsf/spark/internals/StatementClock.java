@@ -13,7 +13,7 @@ import scala.Option;
  * Gives {@code current_timestamp()} and its relatives one value in a statement that runs as several
  * queries. Spark would read the clock for each.
  *
- * @param source the query of a MERGE's source; null for an UPDATE
+ * @param source see {@link MergeInput}; null if the statement has none
  */
 record StatementClock(LogicalPlan statement, LogicalPlan source) {
   /** Both plans, with literals of the current time. */

@@ -13,8 +13,9 @@
  * prepares the plans of statements with such a condition, with {@code TimeOperands} and {@code
  * CachedDeletes}.
  *
- * <p>{@code RowChangeRule} turns a MERGE or an UPDATE into a {@code RowChange}, which reads the
- * target within its {@code MatchBounds}, and computes the {@code ChangedRows}. It shows the {@code
+ * <p>{@code RowChangeRule} turns a MERGE, an UPDATE, or a DELETE with a subquery into the {@code
+ * ChangeCommand} of a {@code RowChange}. That reads its {@code MergeInput} within the {@code
+ * MatchBounds}, and computes the {@code ChangedRows} as a {@code ChangeResult}. It shows the {@code
  * HiddenIds} of the target, as {@code KeptIdsRule} does for an overwrite that reads its own table.
  * The {@code StatementClock} gives all its queries one current time. {@code CheckpointedReads}
  * finds such a read behind a checkpoint.

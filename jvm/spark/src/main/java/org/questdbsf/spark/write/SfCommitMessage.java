@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,6 +44,7 @@ import org.questdbsf.staged.rows.Committed;
 record SfCommitMessage(
     TaskReport report,
     long taskId,
+    int partition,
     long unsent,
     boolean retried,
     Map<String, TimeSpan> tables,
@@ -70,6 +72,7 @@ record SfCommitMessage(
     return new SfCommitMessage(
         report,
         taskId,
+        TaskContext.getPartitionId(),
         unsent,
         task != null && task.attemptNumber() + task.stageAttemptNumber() > 0,
         tables,
@@ -87,6 +90,7 @@ record SfCommitMessage(
     return new SfCommitMessage(
         report,
         taskId,
+        partition,
         unsent,
         retried,
         tables,
@@ -104,6 +108,7 @@ record SfCommitMessage(
     return new SfCommitMessage(
         report,
         taskId,
+        partition,
         unsent,
         retried,
         tables,
@@ -121,6 +126,7 @@ record SfCommitMessage(
     return new SfCommitMessage(
         report,
         taskId,
+        partition,
         unsent,
         retried,
         tables,
@@ -223,7 +229,8 @@ record SfCommitMessage(
     long bytes = 0;
     long dropped = 0;
     boolean repeated = false;
-    for (SfCommitMessage own : messages) {
+    Comparator<SfCommitMessage> byPartition = Comparator.comparingInt(SfCommitMessage::partition);
+    for (SfCommitMessage own : messages.stream().sorted(byPartition).toList()) {
       TaskReport report = own.report();
       tasks.add(own.taskId);
       rows += report.output().rows();

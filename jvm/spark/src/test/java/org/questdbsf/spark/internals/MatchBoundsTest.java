@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.questdbsf.spark.internals.MatchBounds.Range;
+import org.questdbsf.spark.internals.SourceValues.Range;
 
 class MatchBoundsTest {
   private static final List<Range> RANGES =

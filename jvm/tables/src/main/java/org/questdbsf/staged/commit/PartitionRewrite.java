@@ -48,6 +48,10 @@ final class PartitionRewrite {
   /** The new rows of each window. Counted first, because a later count would include survivors. */
   private final Map<TimeRanges, NewRows> newRows = new HashMap<>();
 
+  /** The staged keys that select the removed rows of each window; empty for a condition. */
+  private final Map<TimeRanges, NewRows> keysOfWindow = new HashMap<>();
+
+  private NewRows keys; // null for a condition
   private QuietPeriod quiet;
   private Survivors survivors; // of the latest batch
   private TimeRanges reordered = TimeRanges.none();
@@ -64,6 +68,15 @@ final class PartitionRewrite {
         removed.isFiltered()
             ? rewrite.dropped().or(staging.span()).hull()
             : rewrite.dropped().or(removed.times());
+  }
+
+  /**
+   * Notes that staged keys select the removed rows. If the server lost one in a crash, its old row
+   * would be copied as a survivor.
+   */
+  PartitionRewrite selectingBy(NewRows stagedKeys) {
+    keys = stagedKeys;
+    return this;
   }
 
   /** Puts the staged rows in place of the locked ones. */
@@ -150,6 +163,12 @@ final class PartitionRewrite {
         windows.stream().map(window -> bridged(shared.and(window), filled)).toList();
     for (TimeRanges window : windows) {
       newRows.put(window, locked.claim().rows().within(db, target.table(), window));
+      if (keys != null) {
+        keysOfWindow.put(window, keys.within(db, target.table(), window));
+      }
+    }
+    if (keys != null) {
+      keys.requireAllStillStaged(db, target.table());
     }
     target.requireNotSuspended();
     quiet = new QuietPeriod(db, target.table(), batches);
@@ -186,6 +205,9 @@ final class PartitionRewrite {
     DropAndInsert.Guard guard =
         () -> {
           survivors.requireUnchanged(table);
+          if (keys != null) {
+            keysOfWindow.get(window).requireAllStillStaged(db, table);
+          }
           revokeReads(partitions);
         };
     Staged staged = rows.count() == 0 ? Staged.NOTHING : Staged.NEW_ROWS;

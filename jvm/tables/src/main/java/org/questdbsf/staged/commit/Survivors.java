@@ -144,14 +144,13 @@ final class Survivors {
       String query =
           ("SELECT sum(cast(concat('0x', md5(concat(_staged_place - _staged_rank, %s))) AS"
                   + " long256)) FROM (SELECT %s, row_number() OVER () _staged_place, rank() OVER"
-                  + " (ORDER BY %s) _staged_rank FROM %s WHERE %s) s WHERE _staged_place >"
+                  + " (ORDER BY %s) _staged_rank FROM %s) s WHERE _staged_place >"
                   + " _staged_rank")
               .formatted(
                   Checksums.text(table, table.dedupKeys()),
-                  table.dedupKeys().stream().map(Sql::identifier).collect(Collectors.joining(",")),
-                  identifier(table.designated().orElseThrow()),
-                  identifier(table.name()),
-                  inTarget.within(piece).sql(table));
+                  table.dedupKeys().stream().map(NewRows::columnSql).collect(Collectors.joining(",")),
+                  NewRows.columnSql(table.designated().orElseThrow()),
+                  inTarget.within(piece).from(table));
       sums.addAll(db.readAfterReplay(query));
     }
     return sums;
@@ -174,15 +173,14 @@ final class Survivors {
     Set<String> columns = table.columns().keySet();
     String insert =
         ("INSERT ATOMIC INTO %1$s (%2$s,%3$s) SELECT %4$s, s.%3$s - %5$s FROM (SELECT %4$s,"
-                + " row_number() OVER () %3$s FROM %6$s s WHERE %7$s) s")
+                + " row_number() OVER () %3$s FROM %6$s) s")
             .formatted(
                 identifier(staging.name()),
                 columns.stream().map(Sql::identifier).collect(Collectors.joining(",")),
                 Numbering.COLUMN,
                 columns.stream().map(NewRows::columnSql).collect(Collectors.joining(",")),
                 1 - firstNumber,
-                identifier(table.name()),
-                rows.sql(table));
+                rows.from(table));
     try {
       db.runAfterReplay(insert);
     } catch (SqlFailure e) {

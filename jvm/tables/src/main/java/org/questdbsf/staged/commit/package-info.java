@@ -11,7 +11,8 @@
  *       change {@code LockedTimes}, the latter by {@code DropAndInsert} with its {@code Removal}. A
  *       {@code WriterWatch} notices other writers, takes a {@code LastLook} before a drop, and
  *       tells {@code OtherWriters}, which words the statement's warning.
- *   <li>{@code MergeCommit} checks the rows of a MERGE or an UPDATE for its {@code MergeUpsert}.
+ *   <li>{@code MergeCommit} checks the rows of a MERGE or an UPDATE for its {@code MergeUpsert},
+ *       or for its {@code MergeRewrite} if it deletes rows.
  *   <li>Rows that share a partition: {@code Rewrite} finds such partitions, and {@code
  *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod}, whose
  *       length follows the {@code CommitRhythm}.

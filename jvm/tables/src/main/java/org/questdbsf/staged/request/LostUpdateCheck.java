@@ -48,7 +48,7 @@ public final class LostUpdateCheck {
   /** The checksums of the rows that are read; null where any transaction counts as a change. */
   private Checksums checksums;
 
-  /** Null unless the checksums decide. */
+  /** Null unless the checksums decide, and a rewrite could come between. */
   private ReadMark mark;
 
   /** Continues the conflict of a write that has read more rows than it could checksum. */
@@ -129,6 +129,18 @@ public final class LostUpdateCheck {
     if (!cachedReads.isEmpty() && wasWritten(table.name())) {
       checksums = null;
     }
+  }
+
+  /**
+   * As {@link #remember}, for the rows that a MERGE is about to remove. Its lock keeps rewrites
+   * out, so it needs no mark.
+   */
+  public void rememberLocked(RowSet removed, RowMerge merge)
+      throws SqlFailure, InterruptedException {
+    changed = merge.conflict().detail();
+    readRanges = removed.times();
+    countsBeforeRead = LogWindow.Counts.of(db, table);
+    checksums = Checksums.of(db, table, removed, new Partitions(db, table).grain());
   }
 
   private void requireCachedReadsCurrent(Map<String, Long> cachedReads) {
@@ -226,6 +238,8 @@ public final class LostUpdateCheck {
     if (!checksums.stillHold(db, watched)) {
       throw Obstacle.conflict(changed);
     }
-    mark.requireNotRevoked();
+    if (mark != null) {
+      mark.requireNotRevoked();
+    }
   }
 }

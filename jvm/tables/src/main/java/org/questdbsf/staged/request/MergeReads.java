@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.LogWindow;
 import org.questdbsf.staged.server.RowSet;
@@ -44,21 +45,19 @@ public final class MergeReads {
    */
   public void add(RowSet read, Map<String, Long> cachedReads, boolean isOfMatches)
       throws SqlFailure, InterruptedException {
-    if (isOfMatches && checks.isEmpty() && cachedReads.isEmpty() && fitsImage(read)) {
-      ReadMark mark = ReadMark.of(db, ReadMark.PREFIX, target.table(), read.times(), names);
-      image = new BeforeImage(mark, read);
-      image.take(target.table());
-      return;
+    if (isOfMatches && checks.isEmpty() && cachedReads.isEmpty() && !read.times().isEmpty()) {
+      TableDescription table = target.table();
+      long rows = atStart.rows() <= BeforeImage.FEW_ROWS ? atStart.rows() : db.count(table, read);
+      if (BeforeImage.fits(table, rows)) {
+        ReadMark mark = ReadMark.of(db, ReadMark.PREFIX, table, read.times(), names);
+        image = BeforeImage.of(mark, table, read, rows);
+        image.take();
+        return;
+      }
     }
     LostUpdateCheck check = new LostUpdateCheck(db, target);
     checks.add(check);
     check.rememberMerged(read, cachedReads, names);
-  }
-
-  private boolean fitsImage(RowSet read) throws SqlFailure, InterruptedException {
-    return !read.times().isEmpty()
-        && (atStart.rows() <= BeforeImage.MAX_ROWS
-            || db.count(target.table(), read) <= BeforeImage.MAX_ROWS);
   }
 
   /** The image, if there is one, and the table has had a transaction since the statement began. */

@@ -92,6 +92,11 @@ public record ReadMark(StagingSql db, String name) {
     db.create(name, statement("CREATE TABLE %s (row_hash LONG)", name));
   }
 
+  /** Creates the mark with the columns of a query. */
+  void createAs(String query) throws SqlFailure, InterruptedException {
+    db.create(name, statement("CREATE TABLE %s AS (", name) + query + ")");
+  }
+
   /** Drops the mark. Works on an interrupted thread too, and only logs a failure. */
   public void drop() {
     boolean interrupted = Thread.interrupted();

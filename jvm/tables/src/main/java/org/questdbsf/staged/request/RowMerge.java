@@ -3,27 +3,49 @@ package org.questdbsf.staged.request;
 import java.util.Map;
 
 /**
- * What Spark has computed for a MERGE or an UPDATE. Its staged rows are whole rows, which one
- * upsert stores. That is right only if the upsert replaces the updated rows and no others.
+ * What Spark has computed for a MERGE, an UPDATE, or a DELETE with a subquery. It stages a whole
+ * row for each update and insert, and the keys of each row to delete. Storing them is right only if
+ * those keys select the updated and deleted rows, and no others.
  *
- * @param statement MERGE or UPDATE
+ * @param statement MERGE, UPDATE or DELETE
  * @param updates how many of the staged rows are new versions of stored rows
  * @param inserts how many of them are meant to replace no row
  * @param keptValues for each column that a read and a write could alter, how many of the updates
  *     must leave it as it is
  */
-public record RowMerge(String statement, long updates, long inserts, Map<String, Long> keptValues) {
+public record RowMerge(
+    String statement, long updates, long inserts, Deletes deletes, Map<String, Long> keptValues) {
   /** The advice for a column that a read and a write would alter. */
   public static final String READ_EXACTLY =
       "Use a catalog with record_types=off, and without nanos, ntz_zone and column_types.";
 
-  /** Another writer has changed or added a row that the upsert would replace. */
+  /**
+   * The staged rows that only name the keys of rows to delete.
+   *
+   * @param tasks how many tasks send them. They are the job's last ones, and send no other row
+   */
+  public record Deletes(long rows, int tasks) {
+    public static final Deletes NONE = new Deletes(0, 0);
+  }
+
+  /** Another writer has changed or added a row that the statement would replace. */
   public Obstacle conflict() {
     return Obstacle.conflict(
         "another writer has changed a row that this %s would replace".formatted(statement));
   }
 
-  public long rows() {
+  /** How many rows the table gets. */
+  public long newRows() {
     return updates + inserts;
+  }
+
+  /** How many rows the table loses. */
+  public long oldRows() {
+    return updates + deletes.rows;
+  }
+
+  /** How many rows are staged. */
+  public long rows() {
+    return newRows() + deletes.rows;
   }
 }

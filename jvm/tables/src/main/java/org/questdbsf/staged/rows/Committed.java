@@ -7,7 +7,8 @@ import java.util.List;
  * until they are moved to the user's table. The driver checks the staging table against these
  * totals.
  *
- * @param tasks Spark's ids of the task attempts that were committed
+ * @param tasks Spark's ids of the task attempts that were committed, in the order of their
+ *     partitions
  * @param dropped how many of the {@code rows} their senders have dropped, as into dead letters
  * @param hadRetries whether a task was retried or a batch of rows was resent, so that duplicates
  *     may be staged or still arrive

@@ -1,10 +1,13 @@
 package org.questdbsf.staged.rows;
 
 import java.util.List;
+import java.util.Set;
+import java.util.StringJoiner;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.request.BeforeImage;
 import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -39,12 +42,12 @@ public record MatchedRows(KeyCover keys, TimeRanges span, List<TimeRanges> slice
    */
   public boolean differFrom(BeforeImage image, long updates, long stored)
       throws SqlFailure, InterruptedException {
-    String hashes = image.hashes();
+    image.requireNotRevoked();
     long unchanged =
         sum(
             slice ->
                 "SELECT count() FROM (%s INTERSECT SELECT o.h FROM %s)"
-                    .formatted(hashes, join(RowSet.of(slice))));
+                    .formatted(image.hashes(slice), join(RowSet.of(slice))));
     // A surplus row is new only if the read would have returned it. Otherwise ON has missed it.
     return unchanged < updates
         || (stored > unchanged
@@ -60,6 +63,32 @@ public record MatchedRows(KeyCover keys, TimeRanges span, List<TimeRanges> slice
     long now = sum(slice -> "SELECT %s FROM %s".formatted(FINGERPRINT, join(RowSet.of(slice))));
     return "(SELECT 1 FROM (SELECT %s f FROM %s) WHERE %s) m CROSS JOIN "
         .formatted(FINGERPRINT, join(RowSet.of(span)), Sql.failsIf("f != " + now + "L", CHANGED));
+  }
+
+  /**
+   * These rows as a filter. A server has {@code IN (SELECT ...)} only for symbols, so it joins.
+   *
+   * @param shown describes the rows in a message, after "where"
+   */
+  public RowSet asRowSet(String shown) {
+    List<String> names = keys.table().dedupKeys();
+    StringJoiner selected = new StringJoiner(", ");
+    StringJoiner on = new StringJoiner(" AND ");
+    for (int i = 0; i < names.size(); i++) {
+      selected.add("%s _staged_key%s".formatted(NewRows.columnSql(names.get(i)), i));
+      on.add("%s = listed._staged_key%s".formatted(NewRows.columnSql(names.get(i)), i));
+    }
+    RowFilter.Join join =
+        times ->
+            " LEFT JOIN (SELECT %s, s.%s _staged_listed FROM %s) listed ON %s"
+                .formatted(
+                    selected,
+                    Numbering.COLUMN,
+                    keys.rows().stagingFromClause(keys.table(), times.hull()),
+                    on);
+    // The CASE keeps the server from moving the test into the subquery.
+    String isListed = "CASE WHEN true AND _staged_listed IS NULL THEN 0 ELSE 1 END = 1";
+    return RowSet.of(span, new RowFilter(isListed, shown, Set.copyOf(names), List.of(), join));
   }
 
   private long sum(Slices.Query<String> query) throws SqlFailure, InterruptedException {

@@ -87,6 +87,18 @@ public record NewRows(
         window);
   }
 
+  /**
+   * Selects only the rows of these tasks, given their number. Unlike an empty list of attempts, no
+   * task selects no row.
+   */
+  public NewRows ofTasks(List<Long> tasks, long rows) {
+    List<Long> own =
+        tasks.isEmpty()
+            ? List.of(Numbering.SURVIVORS)
+            : tasks.stream().map(Numbering::attempt).toList();
+    return new NewRows(staging, own, restamped, rows, cuts, keysMayRepeat, expired, window);
+  }
+
   NewRows withCount(long newCount, List<Instant> newCuts) {
     return new NewRows(
         staging, attempts, restamped, newCount, newCuts, keysMayRepeat, expired, window);
@@ -116,7 +128,7 @@ public record NewRows(
   }
 
   /** Counts these rows within some times. */
-  long countIn(StagingSql db, TableDescription table, TimeRanges times)
+  public long countIn(StagingSql db, TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
     long sum = 0;
     for (TimeRanges piece : times.pieces()) {
@@ -145,10 +157,7 @@ public record NewRows(
       String time = table.designated().orElseThrow();
       latestCopyOnly = statement(" LATEST ON %s PARTITION BY %s", time, Numbering.COLUMN);
     }
-    return statement("%s s WHERE ", staging)
-        + within.within(window).sql(table)
-        + committed
-        + latestCopyOnly;
+    return within.within(window).from(table.named(staging)) + committed + latestCopyOnly;
   }
 
   /** A column of {@link #stagingFromClause}, in SQL. */

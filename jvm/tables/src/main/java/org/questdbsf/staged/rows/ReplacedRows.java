@@ -122,11 +122,10 @@ public record ReplacedRows(long count, TimeRanges times, Map<String, Long> equal
         IntStream.range(0, names.size())
             .mapToObj("o.k%1$s = n.k%1$s"::formatted)
             .collect(Collectors.joining(" AND "));
-    return "(SELECT %s FROM %s s WHERE %s) o JOIN (SELECT %s FROM %s) n ON %s"
+    return "(SELECT %s FROM %s) o JOIN (SELECT %s FROM %s) n ON %s"
         .formatted(
             selected + ofStored,
-            identifier(table.name()),
-            stored.sql(table) + listed,
+            stored.from(table) + listed,
             selected + ofNew,
             keys.rows().stagingFromClause(table, stored.times()),
             on);

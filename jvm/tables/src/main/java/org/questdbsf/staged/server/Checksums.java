@@ -41,15 +41,14 @@ public record Checksums(
     // Each result row has the start of a unit, its row count, and the sum of its rows' hashes.
     String query =
         ("SELECT cast(timestamp_floor('%s', s.%s) AS long), count(),"
-                + " sum(cast(concat('0x', %s) AS long256)) FROM %s s WHERE ")
+                + " sum(cast(concat('0x', %s) AS long256)) FROM ")
             .formatted(
                 unit.stride(),
                 identifier(table.designated().orElseThrow()),
-                hash(table),
-                identifier(table.name()));
+                hash(table));
     Map<Instant, BigInteger> sums = new HashMap<>();
     for (TimeRanges slice : db.slices(table, times, db.count(table, times), SLICE_ROWS)) {
-      for (List<Object> row : db.readAfterReplay(query + rows.within(slice).sql(table))) {
+      for (List<Object> row : db.readAfterReplay(query + rows.within(slice).from(table))) {
         BigInteger count = BigInteger.valueOf((Long) row.get(1)).shiftLeft(COUNT_SHIFT);
         BigInteger hashes = new BigInteger(((String) row.get(2)).substring("0x".length()), 16);
         sums.merge(TimeRanges.time((Long) row.get(0), table), count.add(hashes), BigInteger::add);

@@ -68,6 +68,14 @@ public final class LogWindow {
         first = last;
       }
     }
+
+    /** Whether the table has had no transaction since, and no restart has reset its counter. */
+    boolean stillHoldAt(WalMark mark) {
+      return mark.applied() >= 0
+          && mark.applied() == minTransaction
+          && mark.last() == minTransaction
+          && mark.merged() == merged;
+    }
   }
 
   private final StagingSql db;
@@ -89,10 +97,12 @@ public final class LogWindow {
       throws SqlFailure, InterruptedException {
     this.db = db;
     this.table = table;
-    this.atCheck = Counts.of(db, table);
+    WalMark now = atJobStart == null ? null : WalMark.of(db, table.name());
+    boolean isUnchanged = now != null && atJobStart.stillHoldAt(now);
+    this.atCheck = isUnchanged ? atJobStart : Counts.of(db, table);
     this.atJobStart = atJobStart == null ? atCheck : atJobStart;
     this.lastBeforeChecks = atCheck.maxTransaction;
-    this.opened = WalMark.of(db, table.name());
+    this.opened = isUnchanged ? now : WalMark.of(db, table.name());
   }
 
   public long lastTransactionAtCheck() {

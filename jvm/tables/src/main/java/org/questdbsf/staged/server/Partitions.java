@@ -1,7 +1,5 @@
 package org.questdbsf.staged.server;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
-
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
@@ -181,8 +179,7 @@ public record Partitions(StagingSql db, TableDescription table) {
     db.requireApplied(table.name());
     List<StagingSql.Span> spans = new ArrayList<>();
     for (TimeRanges piece : rows.times().pieces()) {
-      String from = statement("%s s WHERE ", table.name()) + rows.within(piece).sql(table);
-      spans.addAll(db.spans(table, from, grain()));
+      spans.addAll(db.spans(table, rows.within(piece).from(table), grain()));
     }
     return spans;
   }

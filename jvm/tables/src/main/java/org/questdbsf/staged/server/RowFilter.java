@@ -11,8 +11,23 @@ import org.questdbsf.filter.ValueLists;
  * @param shown the condition as the user would recognize it, for messages
  * @param columns the names of the columns that the condition reads
  * @param lists the values that the SQL looks up in a temporary table; see {@link ValueLists}
+ * @param join brings in further columns that the SQL reads
  */
-public record RowFilter(String sql, String shown, Set<String> columns, List<List<String>> lists) {
+public record RowFilter(
+    String sql, String shown, Set<String> columns, List<List<String>> lists, Join join) {
+  /** A LEFT JOIN that follows the table {@code s}, and gives each of its rows one match at most. */
+  public interface Join {
+    Join NONE = times -> "";
+
+    /** The SQL, after a space, for the rows of these times. */
+    String sql(TimeRanges times);
+  }
+
+  /** A filter of the table's own columns. */
+  public RowFilter(String sql, String shown, Set<String> columns, List<List<String>> lists) {
+    this(sql, shown, columns, lists, Join.NONE);
+  }
+
   /** A filter that needs no temporary table. */
   public RowFilter(String sql, String shown, Set<String> columns) {
     this(sql, shown, columns, List.of());
@@ -20,6 +35,6 @@ public record RowFilter(String sql, String shown, Set<String> columns, List<List
 
   /** The same filter, with its lists in this table. */
   public RowFilter withListsIn(String table) {
-    return new RowFilter(ValueLists.bind(sql, table), shown, columns, lists);
+    return new RowFilter(ValueLists.bind(sql, table), shown, columns, lists, join);
   }
 }

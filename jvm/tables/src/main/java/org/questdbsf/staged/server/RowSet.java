@@ -1,5 +1,7 @@
 package org.questdbsf.staged.server;
 
+import java.util.List;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 
 /**
@@ -48,10 +50,17 @@ public record RowSet(TimeRanges times, RowFilter filter, TimeRanges unfiltered) 
     }
     String negated =
         "CASE WHEN true AND %s THEN 0 ELSE 1 END = 1".formatted(within(some).sql(table));
-    return of(some, new RowFilter(negated, "NOT (" + filter.shown() + ")", filter.columns()));
+    String shown = "NOT (" + filter.shown() + ")";
+    return of(some, new RowFilter(negated, shown, filter.columns(), List.of(), filter.join()));
   }
 
-  /** The condition in QuestDB's SQL. */
+  /** The SQL after FROM that selects these rows of a table as {@code s}. AND may follow. */
+  public String from(TableDescription table) {
+    String join = isFiltered() ? filter.join().sql(times) : "";
+    return "%s s%s WHERE %s".formatted(Sql.identifier(table.name()), join, sql(table));
+  }
+
+  /** The condition in QuestDB's SQL. A filter with a join works only in {@link #from}. */
   public String sql(TableDescription table) {
     if (!isFiltered()) {
       return times.sql(table);

@@ -412,7 +412,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   private long countPiece(TableDescription table, RowSet rows)
       throws SqlFailure, InterruptedException {
-    String query = statement("SELECT count() FROM %s WHERE ", table.name()) + rows.sql(table);
+    String query =
+        rows.isFiltered()
+            ? "SELECT count() FROM " + rows.from(table)
+            : statement("SELECT count() FROM %s WHERE ", table.name()) + rows.sql(table);
     SqlOverHttp.Statements<Long> count =
         () -> {
           requireApplied(table.name());
