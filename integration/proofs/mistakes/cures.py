@@ -677,20 +677,6 @@ _DECISIONS = (
         keyed=False,
         repeats=False,
     ),
-    Cure(
-        "running totals",
-        "stream",
-        MISSING,
-        [
-            converts(r'a constant one with withColumn\("\w+", expr\("(.*?)"\)', "ts"),
-            sets(r"and set (timestamp)=", "ts"),
-        ],
-        {"timestamp": None, "update_keys": "id"},
-        stored=COUNTS | {"ts": 4 * ["1970-01-01T00:00:00.000000Z"]},
-        table=["count LONG"],
-        mode="update",
-        shape=lambda rows: rows.groupBy("id").count(),
-    ),
 )
 
 CURES = (*_EXACTLY_ONCE, *_KEYS, *_MODES, *_TABLES, *_VALUES, *_DECISIONS)

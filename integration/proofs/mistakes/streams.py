@@ -90,12 +90,7 @@ class Readings:
         self.table += "2"
 
     def paste_constant(self, message: str) -> None:
-        column, value, option = find(
-            r'withColumn\("(\w+)", expr\("(.*?)"\)\), and set timestamp=(\w+)', message
-        )
-        before = self.shape
-        self.shape = lambda rows: before(rows).withColumn(column, expr(value))
-        self.options["timestamp"] = option
+        (self.options["timestamp"],) = find(r"(?:set|with) timestamp=(none)", message)
 
     def paste_overwrite(self, message: str) -> None:
         statement, self.table = find(r'(df\.write.*\.save\("(\w+)"\))', message)
@@ -162,8 +157,19 @@ def _keyed_table_without_time(way: str, scene: Scene) -> str:
     )
     job.shape = lambda rows: rows.drop("ts")
     message = error_of(job.run)
+    job.use_new_table(message)
     job.paste_constant(message)
+    job.options["dedup_keys"] = "sensor"
     job.check(LATEST)
+    return message
+
+
+def _running_totals(way: str, scene: Scene) -> str:
+    job = Readings(scene, way, "update", update_keys="sensor")
+    job.shape = lambda rows: rows.groupBy("sensor").agg(expr("sum(v) v"))
+    message = error_of(job.run)
+    job.paste_constant(message)
+    job.check([["a", 90], *HIGH])
     return message
 
 
@@ -173,7 +179,7 @@ def _keys_for_the_servers_time(scene: Scene) -> str:
     message = error_of(lambda: scene.spark.sql(f"UPDATE {scene.name} SET v = 2"))
     scene.spark.sql(message.rpartition(" run: ")[2].replace("'KEY'", "'sensor'"))
     for _ in range(2):
-        scene.spark.sql(f"INSERT INTO {scene.name}_keyed SELECT 'a', 2, timestamp_seconds(0)")
+        scene.spark.sql(f"INSERT INTO {scene.name}_keyed SELECT 'a', 2")
     assert [row[:2] for row in scene.spark.table(f"{scene.name}_keyed").collect()] == [("a", 2)]
     return message
 
@@ -190,11 +196,8 @@ def _merge_that_moves_the_time(scene: Scene) -> str:
     newer, late = rows.format("('b', 9), ('c', 1)"), rows.format("('b', 6)")
     message = error_of(lambda: scene.spark.sql(merge.format(scene.name, newer)))
     scene.spark.sql(message.rpartition(" run: ")[2])
-    (constant,) = find(r"too, as (.*?)\. ", message)
     for source in (newer, late) * 2:
-        scene.spark.sql(
-            merge.format(f"{scene.name}_keyed", f"SELECT *, {constant} FROM ({source})")
-        )
+        scene.spark.sql(merge.format(f"{scene.name}_keyed", source))
     stored = scene.spark.sql(f"SELECT id, v FROM {scene.name}_keyed ORDER BY id").collect()
     assert [tuple(row) for row in stored] == [(None, 2), ("a", 2), ("b", 9), ("c", 1)]
     return message
@@ -244,5 +247,6 @@ ALL: dict[str, Callable[[Scene], str]] = {
     **each("a partly stored micro-batch", _partly_stored_batch, "stream foreachBatch"),
     **each("complete: overwrite", _complete_mode, "stream toTable"),
     **each("keys without a time", _keys_without_time, "batch saveAsTable stream toTable"),
+    **each("running totals", _running_totals, "stream"),
     **each("a keyed table without a time", _keyed_table_without_time, "batch saveAsTable"),
 }

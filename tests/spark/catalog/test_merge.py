@@ -79,7 +79,7 @@ def test_each_rejection_changes_nothing(spark, server, table):
     insert = "WHEN NOT MATCHED THEN INSERT (ts, k, flag) VALUES (s.ts, s.k, true)"
     for statement, fact in {
         f"{update} n = n / 2": r"does not fit.*try_cast\(round\(...\) AS INT\)",
-        f"{update} ts = now()": "constant timestamp.*dedup_keys 'k'",
+        f"{update} ts = now()": "timestamp 'none', dedup_keys 'k'",
         f"{update} n = '3'": "CAST",
         f"{update} k = 'c' WHERE n = 1": "changes column 'k'",
         f"{update} flag = NULL": "cannot hold a null",

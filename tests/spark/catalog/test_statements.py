@@ -391,3 +391,16 @@ def test_a_table_is_found_after_a_stop_between_the_renames(sql, server, verb):
     sql(f"{verb} qdb.{table} AS SELECT 2 n, {AT} ts")
     server.assert_rows(table, "n", [[2 if verb == "REPLACE TABLE" else 1]])
     assert f"{left}_old" not in names(sql)
+
+
+def test_a_primary_key_keeps_one_row_for_each_key(spark: Any, sql: Any) -> None:
+    key = ", PRIMARY KEY (id))"
+    if spark.version < "4.1":
+        key = ") TBLPROPERTIES (timestamp 'none', dedup_keys 'id')"
+    sql(f"CREATE TABLE qdb.t (id INT, seen TIMESTAMP, n INT{key}")
+    ((definition,),) = sql("SHOW CREATE TABLE qdb.t")
+    sql("DROP TABLE qdb.t")
+    sql(definition)
+    sql(f"INSERT INTO qdb.t VALUES (1, {AT}, 1)")
+    sql("INSERT INTO qdb.t VALUES (1, NULL, 2)")
+    assert sql("SELECT * FROM qdb.t") == [(1, None, 2)]

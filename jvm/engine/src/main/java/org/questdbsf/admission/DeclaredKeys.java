@@ -17,7 +17,7 @@ final class DeclaredKeys {
 
   /** What differs, with the fix; empty if the keys are equal or none are declared. */
   static Optional<String> problem(TableSpec spec, TableDescription table) {
-    if (spec.dedupKeys().isEmpty() || StandIns.isStaging(table.name())) {
+    if (!spec.declaresKeys() || StandIns.isStaging(table.name())) {
       return Optional.empty(); // a staging table has a key of its own
     }
     List<String> wanted = inTable(spec, table);

@@ -86,7 +86,7 @@ final class DedupKeyRepair {
   }
 
   private static boolean requestsKeys(TableSpec spec) {
-    return spec.onMissing() == OnMissingTable.CREATE && !spec.dedupKeys().isEmpty();
+    return spec.onMissing() == OnMissingTable.CREATE && spec.declaresKeys();
   }
 
   /**

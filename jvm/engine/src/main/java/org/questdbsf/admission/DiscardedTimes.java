@@ -3,6 +3,7 @@ package org.questdbsf.admission;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.IntStream;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -11,7 +12,9 @@ import org.questdbsf.qwp.frame.StoredFrame;
 
 /**
  * Finds the designated timestamps of a frame whose rows a table would acknowledge and then discard,
- * because of its TTL or a read-only partition. Goes by one description of the table. Immutable.
+ * because of its TTL or a read-only partition. It also finds those that differ from a table's
+ * hidden constant, whose rows would replace no other. Goes by one description of the table.
+ * Immutable.
  */
 public final class DiscardedTimes {
   private final TableState state;
@@ -29,8 +32,20 @@ public final class DiscardedTimes {
     return frame.columns().stream().allMatch(column -> isKept(column, frame.rows(), keptFrom));
   }
 
+  /** Whether the table takes every timestamp from this one on, apart from its TTL. */
+  public boolean takesAllFrom(long micros) {
+    return micros >= state.readOnly().writableFrom() && !HiddenTime.isConstantIn(state.table());
+  }
+
   /** As {@link #takesTimes}, for one column. True for any but the designated timestamp. */
   boolean isKept(StoredColumn column, int rows, long keptFrom) {
+    if (column.name().isEmpty()
+        && HiddenTime.isConstantIn(state.table())
+        && IntStream.range(0, rows)
+            .anyMatch(
+                row -> !column.isNull(row) && micros(column, row) != HiddenTime.CONSTANT_VALUE)) {
+      return false;
+    }
     long from = column.name().isEmpty() ? Math.max(keptFrom, state.readOnly().writableFrom()) : 0;
     for (int row = 0; from > 0 && row < rows; row++) {
       long micros = column.isNull(row) ? from : micros(column, row);

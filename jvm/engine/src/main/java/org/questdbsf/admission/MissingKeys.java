@@ -58,6 +58,9 @@ final class MissingKeys {
 
   /** The timestamp is part of every key, so the time of the write would turn upserts into adds. */
   static String ofTimestamp(TableSpec spec, TableDescription table) {
+    if (HiddenTime.isConstantIn(table)) {
+      return "the rows would get the server's time, but " + needsConstant(spec.isPlain());
+    }
     String problem =
         ("the rows have no timestamp, and the table has DEDUP keys (%s), so rows that arrive at the"
                 + " same instant would replace each other; give each row a timestamp")
@@ -65,18 +68,17 @@ final class MissingKeys {
     if (spec.isPlain() || table.dedupKeys().stream().anyMatch(TableSpec.ROW_ID::equalsIgnoreCase)) {
       return problem;
     }
-    if (HiddenTime.hides(table.designated())) { // the stored rows would stay beside the new ones
-      return problem
-          + ". It is part of the key, and this table has the server's time, so write to a new"
-          + " table. To keep one row for each key, add a constant timestamp with"
-          + " withColumn(\"fixed_ts\", expr(\"timestamp_seconds(0)\")), and set timestamp=fixed_ts"
-          + " and dedup_keys";
-    }
     return problem
-        + (". It is part of the key. To keep one row for each key, add a constant one with"
-               + " withColumn(\"%1$s\", expr(\"timestamp_seconds(0)\")), and set timestamp=%1$s. To"
-               + " keep a history of each key, fill that column with the event's time instead")
-            .formatted(table.designated().orElse("ts"));
+        + ". It is part of the key. To keep one row for each key instead, write to a new table with"
+        + " timestamp=none and dedup_keys";
+  }
+
+  /** Says how to write to a table with the hidden constant. */
+  static String needsConstant(boolean isPlain) {
+    return "the table has timestamp=none, and keeps one row for each key; "
+        + (isPlain
+            ? "give each row the timestamp 0, as with at=Micros(0) in Python"
+            : "set timestamp=none, and not server_timestamp");
   }
 
   private static String ofKafka(List<String> keys, TableSpec spec) {

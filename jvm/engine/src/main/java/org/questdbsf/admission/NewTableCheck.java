@@ -11,7 +11,9 @@ public final class NewTableCheck {
   public static void verify(Endpoint endpoint, TableSpec spec) throws AdmissionDenied {
     String keys = spec.dedupKeys().isEmpty() ? "none" : String.join(", ", spec.dedupKeys());
     String problem;
-    if (!spec.updateKeys().isEmpty()
+    if (spec.hasConstantTime() && !spec.declaresKeys()) {
+      problem = "timestamp=none needs dedup_keys; set it to the columns that identify a row";
+    } else if (!spec.updateKeys().isEmpty()
         && !TableCompatibility.sameNames(spec.updateKeys(), spec.dedupKeys())) {
       problem =
           ("its dedup keys would be %s and update_keys are %s; set only one of dedup_keys and"

@@ -31,6 +31,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
@@ -240,7 +241,7 @@ public final class SchemaMatch {
     lacking.removeIf(
         key -> declared.getOrDefault(key, List.of()).stream().anyMatch(this::isOmittedIfNull));
     problems.addAll(MissingKeys.describe(lacking, spec, facts));
-    if (!hasTime && !facts.dedupKeys().isEmpty()) {
+    if (!hasTime && needsTime()) {
       problems.add(MissingKeys.ofTimestamp(spec, facts));
     }
     if (!added.isEmpty() && spec.rules().refusesNewColumns()) {
@@ -516,8 +517,13 @@ public final class SchemaMatch {
 
   private boolean needsValue(String column, Origin origin) {
     return column.isEmpty()
-        ? facts != null && !facts.dedupKeys().isEmpty()
+        ? needsTime()
         : origin == Origin.SPARSE && keys.contains(Names.fold(column));
+  }
+
+  /** Whether the server's time would be wrong for the table. */
+  private boolean needsTime() {
+    return facts != null && (!facts.dedupKeys().isEmpty() || HiddenTime.isConstantIn(facts));
   }
 
   /** A column that the table lacks is added with the type of its values. */

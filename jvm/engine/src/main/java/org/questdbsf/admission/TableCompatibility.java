@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
@@ -129,7 +130,9 @@ public final class TableCompatibility {
   }
 
   private static void keys(TableSpec spec, TableDescription facts, List<String> problems) {
-    if (spec.updateKeys().contains(TableSpec.ROW_ID)) {
+    if (spec.hasConstantTime() && !HiddenTime.isConstantIn(facts)) {
+      problems.add(ownTimestamp(facts));
+    } else if (spec.updateKeys().contains(TableSpec.ROW_ID)) {
       rowIdKey(facts, problems);
     } else if (!spec.updateKeys().isEmpty() && !sameNames(spec.updateKeys(), facts.dedupKeys())) {
       // Without one of its keys, the table would merge rows that differ only in that key.
@@ -142,13 +145,20 @@ public final class TableCompatibility {
                   keepsKeys
                       ? "run " + enableKeys(facts.name(), spec.updateKeys())
                       : "use a new table, because other keys would merge rows of this one"));
-    } else if (!spec.dedupKeys().isEmpty() && !spec.isPlain()) {
+    } else if (spec.declaresKeys() && !spec.isPlain()) {
       DeclaredKeys.problem(spec, facts).ifPresent(problems::add);
     } else if (spec.requireDedup() && facts.dedupKeys().isEmpty()) {
       problems.add(
           "it has no dedup keys and require_dedup is on; run ALTER TABLE … DEDUP ENABLE UPSERT"
               + " KEYS(…) or remove the option");
     }
+  }
+
+  /** Why rows with the hidden constant do not fit a table that lacks it. */
+  public static String ownTimestamp(TableDescription facts) {
+    return ("it has the designated timestamp '%s', but the write has timestamp=none. To keep one"
+            + " row for each key, write to a new table")
+        .formatted(facts.designated().orElse(""));
   }
 
   private static void rowIdKey(TableDescription facts, List<String> problems) {

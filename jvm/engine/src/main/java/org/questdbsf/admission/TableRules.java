@@ -9,6 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.convert.ColumnType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
@@ -79,12 +82,19 @@ public final class TableRules {
   }
 
   /**
-   * Refuses a designated time whose row the server would acknowledge and then discard.
+   * Refuses a designated time whose row the server would acknowledge and then discard, or that
+   * differs from the hidden constant.
    *
    * @param keptFrom see {@link RetentionFloor#keptFrom}
    * @throws org.questdbsf.error.SfException VALUE_INVALID
    */
   public void checkTime(long micros, long keptFrom) {
+    if (micros != HiddenTime.CONSTANT_VALUE && HiddenTime.isConstantIn(state.table())) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          "the row has the timestamp %s, but %s, or in Spark set timestamp=none"
+              .formatted(instant(micros), MissingKeys.needsConstant(/* isPlain= */ true)));
+    }
     state.readOnly().check(micros);
     if (micros < keptFrom) {
       throw new TooOld("time " + RetentionFloor.reason(instant(micros), instant(keptFrom)));

@@ -10,6 +10,7 @@ import java.util.Optional;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -239,6 +240,16 @@ public record TableSpec(
     return requireDedup || !dedupKeys.isEmpty() || !updateKeys.isEmpty();
   }
 
+  /** Whether the rows have the hidden constant, which {@link #dedupKeys} then include. */
+  boolean hasConstantTime() {
+    return dedupKeys.stream().anyMatch(HiddenTime.CONSTANT::equalsIgnoreCase);
+  }
+
+  /** Whether {@link #dedupKeys} name the table's keys, and not only the hidden constant. */
+  boolean declaresKeys() {
+    return dedupKeys.size() > (hasConstantTime() ? 1 : 0);
+  }
+
   /** The idempotent statements that add the columns which the rows would add to this table. */
   public List<String> additionsTo(TableDescription found) {
     return columns.stream()
@@ -392,9 +403,12 @@ public record TableSpec(
       return TableDdl.statement(this, withDesignated(dedupKeys), true);
     }
 
-    /** Adds the designated timestamp to the keys if it is missing, because QuestDB requires it. */
+    /**
+     * Adds the designated timestamp to the keys if it is missing, because QuestDB requires it. The
+     * hidden constant is added even to no keys, which tells the send loop that the rows have it.
+     */
     private List<String> withDesignated(List<String> keys) {
-      if (keys.isEmpty()
+      if ((keys.isEmpty() && !HiddenTime.CONSTANT.equalsIgnoreCase(designated))
           || designated == null
           || keys.stream().anyMatch(designated::equalsIgnoreCase)) {
         return keys;

@@ -20,6 +20,7 @@ import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.FractionalTimes;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.sql.JsonReader.Digits;
@@ -55,8 +56,12 @@ final class LetterEncoder {
     return facts.name();
   }
 
-  /** Whether a letter brings its designated timestamp. A frame has one for all rows or for none. */
+  /** Whether a letter gets a designated timestamp. A frame has one for all rows or for none. */
   boolean hasTime(Letter letter) {
+    return HiddenTime.isConstantIn(facts) || bringsTime(letter);
+  }
+
+  private boolean bringsTime(Letter letter) {
     return designated != null
         && letter.fields().keySet().stream().anyMatch(f -> designated.equals(column(f, letter)));
   }
@@ -89,6 +94,9 @@ final class LetterEncoder {
         String fix = TypeChange.toStore(name(), column, table.roleOf(column), e);
         throw SfException.at(e.code(), "column " + field, e.fault() + fix);
       }
+    }
+    if (HiddenTime.isConstantIn(facts) && given.add(designated)) {
+      block.designated(table.column(designated).type().type()).putLong(HiddenTime.CONSTANT_VALUE);
     }
     for (String key : facts.dedupKeys()) {
       if (!given.contains(key)) {

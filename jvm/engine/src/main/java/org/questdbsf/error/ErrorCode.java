@@ -185,7 +185,7 @@ public enum ErrorCode {
       "The results of a streaming aggregation are upserted by other columns than the query groups"
           + " by, so groups would replace each other or get several rows.",
       "Use the grouping columns as the deduplication keys. As the timestamp, use a time that the"
-          + " query groups by, or else a constant."),
+          + " query groups by, or else `timestamp=none`."),
 
   FILTERED_RESULTS_KEPT(
       "In update mode, a filter on an aggregated value or a limit follows the aggregation, so a"

@@ -40,6 +40,7 @@ import org.questdbsf.spark.catalog.Namesakes;
 import org.questdbsf.spark.catalog.NewStreamTable;
 import org.questdbsf.spark.catalog.PendingTable;
 import org.questdbsf.spark.catalog.PipelineTables;
+import org.questdbsf.spark.catalog.PrimaryKey;
 import org.questdbsf.spark.catalog.Schemas;
 import org.questdbsf.spark.catalog.SparkCache;
 import org.questdbsf.spark.catalog.SqlSettings;
@@ -307,13 +308,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Transform[] partitioning,
       Map<String, String> properties,
       TableDescription replaced) {
+    PrimaryKey key = new PrimaryKey(PlanLookup.primaryKey());
     Map<String, String> definition =
-        raised(() -> TableProperties.options(schema, partitioning, properties));
+        raised(() -> key.addTo(TableProperties.options(schema, partitioning, properties), schema));
     return new PendingTable(
         cached,
         options,
         table,
-        schema,
+        key.nullableIn(schema),
         definition,
         replaced == null ? null : raised(() -> CatalogTable.changeable(replaced)));
   }

@@ -108,7 +108,7 @@ final class FrameConverter {
     RetentionFloor floor = tables.floor(table);
     long now = TimeUnit.MILLISECONDS.toMicros(context.wall().toEpochMilli());
     boolean ages = floor != null && floor.concerns(oldest, now);
-    boolean anyTime = !ages && oldest >= match.readOnly().writableFrom();
+    boolean anyTime = !ages && match.times().takesAllFrom(oldest);
     if (anyTime && isTaken(taken.get(table), match, bytes, offset + length)) {
       return null;
     }

@@ -270,7 +270,7 @@ public final class CatalogTable
     return replaces
         ? write
         : ShuffledWrite.ifItReadsItsTable(
-            write, session, info, readsIn(plan), table.designated().orElse(null));
+            write, session, info, readsIn(plan), () -> ShuffledWrite.sharedByEqualKeys(table));
   }
 
   private boolean isExactlyOnce(LogicalWriteInfo info) {

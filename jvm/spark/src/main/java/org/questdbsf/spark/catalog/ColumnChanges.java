@@ -34,6 +34,7 @@ import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.plan.TypesToRecord;
@@ -177,14 +178,16 @@ public final class ColumnChanges {
     String time = table.designated().orElse("");
     boolean same =
         switch (key) {
-          case "timestamp" -> time.equalsIgnoreCase(stated.get(SfOption.TIMESTAMP));
+          case "timestamp" ->
+              Stream.of(time, TableProperties.of(table).get(key))
+                  .anyMatch(stated.get(SfOption.TIMESTAMP)::equalsIgnoreCase);
           case "partition_by" -> stated.is(SfOption.PARTITION_BY, table.partitionBy());
           case "dedup_keys" -> TableDefinition.hasKeys(table, stated.list(SfOption.DEDUP_KEYS));
           case "ttl" -> TableDefinition.hasTtl(table, stated);
           case "server_timestamp" ->
               stated.on(SfOption.SERVER_TIMESTAMP)
                   ? time.equals(TableDefinition.SERVER_COLUMN)
-                  : !HiddenTime.isName(time);
+                  : !HiddenTime.isServers(table.designated());
           case "symbols", "column_types" ->
               statedTypes().entrySet().stream()
                   .allMatch(
@@ -193,6 +196,10 @@ public final class ColumnChanges {
                               || isStoredAs(one.getKey(), ColumnType.parse(one.getValue(), key)));
           default -> TableProperties.isIgnored(key) && Pipelines.isRunning();
         };
+    if (!same && key.equals("ttl") && HiddenTime.isConstantIn(table)) {
+      throw OptionRules.conflict(
+          "Cannot set ttl for table '%s'. %s".formatted(table.name(), ConstantTime.NO_TTL));
+    }
     if (!same) {
       throw OptionRules.unsupported(
           ("Cannot apply SetProperty to table '%s': the catalog cannot change its property '%s'."
@@ -209,8 +216,8 @@ public final class ColumnChanges {
       return " %s, run: ALTER TABLE %s SET TTL %s"
           .formatted(Cures.IN_QUESTDB, identifier(table.name()), stated.get(SfOption.TTL));
     }
-    if (key.equals("dedup_keys") && HiddenTime.hides(table.designated())) {
-      return " Keys need a new table with a constant timestamp, because the server's time would be"
+    if (key.equals("dedup_keys") && HiddenTime.isServers(table.designated())) {
+      return " Keys need a new table with timestamp=none, because the server's time would be"
           + " part of each key.";
     }
     if (key.equals("dedup_keys") && table.designated().isPresent()) {

@@ -27,6 +27,7 @@ import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
@@ -142,8 +143,13 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     SfOptions options = catalog.forWrite(table.name(), ofWrite, streaming);
     StructType flat = new FlatSchema(options, rows).schema();
     String designated = table.designated().orElse("");
-    if (HiddenTime.isName(designated)) {
+    if (HiddenTime.isServers(table.designated())) {
       options = withServerTime(options);
+    } else if (HiddenTime.isConstantIn(table)) {
+      boolean isAsked = options.isOwn(SfOption.SERVER_TIMESTAMP); // not only for other tables
+      options =
+          ConstantTime.impliedBy(
+              table, isAsked ? options : options.without(SfOption.SERVER_TIMESTAMP));
     } else if (folded(flat).contains(Names.fold(designated))
         && !options.on(SfOption.SERVER_TIMESTAMP)) {
       options = byDefault(options, SfOption.TIMESTAMP, designated);

@@ -13,15 +13,14 @@ import org.questdbsf.spark.options.Cures;
 /** Words how a table gets the keys that a MERGE or an UPDATE needs. Statements come last. */
 record KeyAdvice(String catalog, Identifier spelling, TableDescription table) {
   private static final String USE_COPY =
-      "use a copy with a constant timestamp, and give new rows that column too, as"
-          + " timestamp_seconds(0) AS fixed_ts. ";
+      "use a copy with timestamp=none. ";
 
   String toGiveKeys() {
     if (table.designated().isEmpty()) {
       return "Deduplication keys need a designated timestamp, so copy the rows to a table that has"
           + " one.";
     }
-    if (HiddenTime.hides(table.designated())) {
+    if (HiddenTime.isServers(table.designated())) {
       return "Its timestamp is the server's time, which would be part of each key. So "
           + copyByUnknownKeys();
     }
@@ -57,9 +56,8 @@ record KeyAdvice(String catalog, Identifier spelling, TableDescription table) {
 
   /** QuestDB allows no quote, backslash or comma in a column's name. */
   private String copy(String keys) {
-    return ("CREATE TABLE %s TBLPROPERTIES (timestamp 'fixed_ts', dedup_keys '%s') AS SELECT *,"
-            + " timestamp_seconds(0) AS fixed_ts FROM %s")
-        .formatted(name("_keyed"), keys, name(""));
+    return "CREATE TABLE %s TBLPROPERTIES (timestamp '%s', dedup_keys '%s') AS SELECT * FROM %s"
+        .formatted(name("_keyed"), HiddenTime.noneFor(table), keys, name(""));
   }
 
   private String name(String suffix) {

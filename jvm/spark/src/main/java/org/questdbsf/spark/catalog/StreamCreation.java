@@ -91,7 +91,7 @@ public record StreamCreation(CatalogOptions catalog, String name, Map<String, St
   /** Whether the catalog chooses the hidden column for a stream without options. */
   private boolean getsHiddenTime(StructType columns) {
     try {
-      return HiddenTime.hides(define(columns, Map.of()).options().text(SfOption.TIMESTAMP));
+      return HiddenTime.isServers(define(columns, Map.of()).options().text(SfOption.TIMESTAMP));
     } catch (SfException e) {
       return false; // these columns make a table only with the stream's options
     }

@@ -27,6 +27,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -43,6 +44,7 @@ public final class TableDefinition {
   private final StructType schema;
   private final RowPlan plan;
   private final boolean statesPartitioning;
+  private final boolean isTimeOfKey;
   private final TimeChoice choice; // null if the statement names the time
 
   /**
@@ -62,13 +64,15 @@ public final class TableDefinition {
       TableDescription replaced,
       boolean tried) {
     SfOptions stated = catalog.forNew(table, given);
+    this.isTimeOfKey = given.containsKey(PrimaryKey.CHOSE_TIME);
     this.statesPartitioning = stated.isSet(SfOption.PARTITION_BY);
     if (replaced != null && !namesTime(stated) && !indexed(catalog.server(), replaced).isEmpty()) {
       // Keep the designated timestamp, or the new table could not inherit the old one's indexes.
       stated = stated.with(SfOption.TIMESTAMP, replaced.designated().orElseThrow());
     }
+    stated = ConstantTime.impliedBy(replaced, stated);
     if (replaced != null
-        && HiddenTime.hides(replaced.designated())
+        && HiddenTime.isServers(replaced.designated())
         && stated.on(SfOption.SERVER_TIMESTAMP)
         && !stated.isSet(SfOption.TIMESTAMP)) {
       // The option confirms the hidden column here, as it does in an append.
@@ -118,11 +122,15 @@ public final class TableDefinition {
   }
 
   private static RowPlan plan(SfOptions options, StructType schema) {
-    boolean hidden = HiddenTime.hides(options.text(SfOption.TIMESTAMP));
+    boolean hidden = HiddenTime.isServers(options.text(SfOption.TIMESTAMP));
     RowPlan plan =
         SchemaCheck.plan(hidden ? options.without(SfOption.TIMESTAMP) : options, schema, null);
     if (plan.designated() == null) {
       OptionRules.checkServerTime(options);
+    }
+    if (plan.hasConstantTime() && options.list(SfOption.DEDUP_KEYS).stream().allMatch(HiddenTime::isName)) {
+      throw OptionRules.missing(
+          "timestamp=none needs dedup_keys; set it to the columns that identify a row.");
     }
     if (!hidden) {
       return plan;
@@ -140,7 +148,7 @@ public final class TableDefinition {
     if (HiddenTime.isName(column)) {
       throw new SfException(
           ErrorCode.NAME_INVALID,
-          "the column name '%s' is reserved for the server's time, which reads hide; rename it."
+          "the column name '%s' is reserved for a timestamp that reads hide; rename it."
               .formatted(column));
     }
   }
@@ -162,9 +170,10 @@ public final class TableDefinition {
   void record(ServerTables server, TableDescription created, TableDescription replaced) {
     RecordedTypes.record(server, created.name(), typesToRecord());
     boolean keepsTime = replaced != null && replaced.designated().equals(created.designated());
-    if (options.on(SfOption.RECORD_TYPES) && !(keepsTime && choice != null)) {
+    boolean isGuess = choice != null || isTimeOfKey;
+    if (options.on(SfOption.RECORD_TYPES) && !(keepsTime && isGuess)) {
       RecordedTypes.recordGuess(
-          server, created, choice != null && !HiddenTime.hides(created.designated()));
+          server, created, isGuess && !HiddenTime.hides(created.designated()));
     }
   }
 

@@ -213,8 +213,12 @@ public final class TableProperties {
   /** The properties that would create this table again. */
   public static Map<String, String> of(TableDescription table) {
     Map<String, String> properties = new LinkedHashMap<>();
-    table.designated().ifPresent(name -> properties.put("timestamp", name));
-    if (table.isPartitioned()) {
+    boolean isConstant = HiddenTime.isConstantIn(table);
+    table
+        .designated()
+        .ifPresent(
+            name -> properties.put("timestamp", isConstant ? HiddenTime.noneFor(table) : name));
+    if (table.isPartitioned() && !isConstant) {
       properties.put("partition_by", table.partitionBy());
     }
     table.ttl().ifPresent(ttl -> properties.put("ttl", ttl));
@@ -230,7 +234,7 @@ public final class TableProperties {
                 types.add((name.contains(" ") ? quoted(name) : name) + " " + type);
               }
             });
-    properties.put("dedup_keys", String.join(",", table.dedupKeys()));
+    properties.put("dedup_keys", String.join(",", HiddenTime.visibleKeys(table)));
     properties.put("symbols", String.join(",", symbols));
     properties.put("column_types", String.join(", ", types));
     properties.values().removeIf(String::isEmpty);

@@ -145,7 +145,7 @@ final class TimeChoice {
   }
 
   private boolean keepsServerTime() {
-    return replaced != null && HiddenTime.hides(replaced.designated());
+    return replaced != null && HiddenTime.isServers(replaced.designated());
   }
 
   /** The options with {@code timestamp} and {@code partition_by}. */

@@ -16,6 +16,7 @@ import org.questdbsf.check.ServerProbe;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -309,7 +310,7 @@ final class WriteCompletion {
 
   private void completeTime() {
     SfOptions options = draft.parsed();
-    if (!lacks(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP)) {
+    if (!lacks(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP) || HiddenTime.isConstantIn(live)) {
       return;
     }
     StructType rows = flat(options).schema();

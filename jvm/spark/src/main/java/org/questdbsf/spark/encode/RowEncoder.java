@@ -17,6 +17,7 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.TooWide;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -44,7 +45,7 @@ public final class RowEncoder {
   private final int[] ordinals;
   private final FieldWriter[] writers;
   private final ColumnConverter[] nullChecks; // null where a null needs no check
-  private final LongReader designated;
+  private final LongReader designated; // null unless the rows have the timestamp
   private LongSupplier rowNumbers;
   private ClockChange change; // that repeats the designated timestamp which was just read
 
@@ -66,7 +67,7 @@ public final class RowEncoder {
     }
     ColumnPlan time = plan.designated();
     this.designated =
-        time == null
+        time == null || plan.hasConstantTime()
             ? null
             : TimeWriters.designated(
                 time, converter(time, rules), options, found -> change = found);
@@ -160,7 +161,7 @@ public final class RowEncoder {
       }
     }
     PackedColumns.Field timeField =
-        time == null ? null : FieldWriters.packed(plan.designated(), time, options);
+        designated == null ? null : FieldWriters.packed(plan.designated(), time, options);
     if (timeField != null) {
       fields.add(timeField);
     }
@@ -180,7 +181,7 @@ public final class RowEncoder {
     if (to.block.rowBytes() > room) {
       return 0;
     }
-    boolean byRow = runs.others.length > 0 || designated != null && !runs.packsTime;
+    boolean byRow = runs.others.length > 0 || to.designated != null && !runs.packsTime;
     int plain = rows.readBy(runs.packed);
     int done = 0;
     try {
@@ -219,7 +220,7 @@ public final class RowEncoder {
       return false;
     }
     finishPacked(index, to);
-    if (designated != null && !to.runs.packsTime) {
+    if (to.designated != null && !to.runs.packsTime) {
       fillTime(row, to);
     }
     to.block.endRow();
@@ -238,7 +239,7 @@ public final class RowEncoder {
       for (; at < ordinals.length; at++) {
         fillColumn(row, at, to);
       }
-      if (designated != null) {
+      if (to.designated != null) {
         fillTime(row, to);
       }
     } catch (SfException e) {
@@ -261,6 +262,11 @@ public final class RowEncoder {
   }
 
   private void fillTime(InternalRow row, Binding to) {
+    if (designated == null) {
+      to.range.check(HiddenTime.CONSTANT_VALUE);
+      to.designated.putLong(HiddenTime.CONSTANT_VALUE);
+      return;
+    }
     int ordinal = plan.designated().ordinal();
     if (row.isNullAt(ordinal)) {
       throw FieldWriters.invalid("the designated timestamp is null");
@@ -283,6 +289,9 @@ public final class RowEncoder {
     String table = to.block.table();
     String name = column.name();
     String message = "table '" + table + "', column '" + name + "': " + e.fault();
+    if (at == ordinals.length && plan.hasConstantTime()) {
+      return new RowFault(e.code(), table, name, message, e);
+    }
     Object value = valueOf(row, column);
     boolean advises = e instanceof TooWide || value instanceof BigDecimal;
     List<String> keys = advises && to.dedupKeys != null ? to.dedupKeys.get() : List.of();

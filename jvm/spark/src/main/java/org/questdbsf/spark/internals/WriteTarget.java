@@ -46,7 +46,7 @@ public interface WriteTarget extends SupportsWrite {
 
   /** Ends a sentence on how to keep one row for each key, although its time changes. */
   default String howToKeepLatest() {
-    return "use a table with a constant timestamp.";
+    return "use a table with timestamp=none.";
   }
 
   /** Names where an append's rows go, as the options of its write do; null if it is unknown. */

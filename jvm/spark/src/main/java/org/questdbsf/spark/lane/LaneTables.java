@@ -25,6 +25,7 @@ import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -329,7 +330,9 @@ final class LaneTables {
     RowPlan plan = settings.plan().fittedTo(state.table());
     TableSpec spec =
         SenderSettings.table(settings.options(), plan, table, TableSpec.OnMissingTable.FAIL);
-    return new SchemaMatch(spec, state).problems();
+    return ConstantTime.mismatch(plan, state.table())
+        .map(List::of)
+        .orElseGet(() -> new SchemaMatch(spec, state).problems());
   }
 
   private RowEncoder.Binding newBinding(

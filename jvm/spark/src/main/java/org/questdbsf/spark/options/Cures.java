@@ -29,21 +29,15 @@ public final class Cures {
           + " filter it in Spark, and overwrite that range with the rows to keep; see `questdb-sf"
           + " manual overwriting`.";
 
-  private static final String ADD_CONSTANT =
-      "add a constant one with withColumn(\"fixed_ts\", expr(\"timestamp_seconds(0)\")), and set"
-          + " timestamp=fixed_ts.";
-
   /** The timestamp with which the results of a group replace each other. */
   public static final String TIMESTAMP_OF_GROUP =
       "The timestamp is part of the key, so it must be a time that the query groups by, such as"
-          + " window.start. If the query groups by no timestamp, "
-          + ADD_CONSTANT;
+          + " window.start. If the query groups by no timestamp, set timestamp=none.";
 
   /** What to do if rows with deduplication keys have no timestamp. Only the user knows the aim. */
   public static final String KEYS_WITHOUT_TIMESTAMPS =
-      "The timestamp is part of the key, so current_timestamp() would add a row with each write. If"
-          + " the rows have no timestamp, and the table is to keep one row for each key, "
-          + ADD_CONSTANT
+      "The timestamp is part of the key, so current_timestamp() would add a row with each write. To"
+          + " keep one row for each key, set timestamp=none and dedup_keys for a new table."
           + " To keep a history of each key, name the column with the event's time instead, as in"
           + " option(\"timestamp\", \"event_time\").";
 

@@ -64,7 +64,8 @@ public final class OptionRules {
     if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       throw missing(
           "timestamp is not set; set it to the designated timestamp column. Without it, resent rows"
-              + " get a new timestamp and cannot be deduplicated. "
+              + " get a new timestamp and cannot be deduplicated. A table with timestamp=none needs"
+              + " that option only while its server is unavailable. "
               + Cures.withoutTimestamps(options));
     }
   }

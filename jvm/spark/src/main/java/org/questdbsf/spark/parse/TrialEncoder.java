@@ -56,7 +56,7 @@ final class TrialEncoder {
     for (int i = 0; i < plan.columns().size(); i++) {
       cells[plan.columns().get(i).ordinal()] = binding.columns()[i];
     }
-    if (time != null) {
+    if (time != null && !plan.hasConstantTime()) {
       cells[time.ordinal()] = binding.designated();
     }
   }

@@ -32,6 +32,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.message.MessageLayout;
 import org.questdbsf.message.PathStep;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.MessageOptions;
 import org.questdbsf.spark.options.OptionRules;
@@ -320,8 +321,19 @@ public final class FlatSchema {
     return renamed;
   }
 
-  /** The options, with every column under its name in QuestDB. Unknown names stay. */
+  /**
+   * The options, with every column under its name in QuestDB. Unknown names stay, but {@code
+   * timestamp=none} becomes the name of the hidden constant.
+   */
   public SfOptions options() {
+    boolean hasNoTime =
+        given.text(SfOption.TIMESTAMP).filter(HiddenTime.NONE::equalsIgnoreCase).isPresent()
+            && columns.stream().noneMatch(column -> aliases(column).contains(HiddenTime.NONE));
+    SfOptions options = withNewNames();
+    return hasNoTime ? options.with(SfOption.TIMESTAMP, HiddenTime.CONSTANT) : options;
+  }
+
+  private SfOptions withNewNames() {
     if (renamed().isEmpty()) {
       return given;
     }

@@ -36,7 +36,7 @@ public final class ImpliedOptions {
               .map(name -> given.with(SfOption.TIMESTAMP, name))
               .orElse(given);
     }
-    options = withUnits(options, schema);
+    options = withUnits(ConstantTime.impliedBy(live, options), schema);
     if (updates && !options.isSet(SfOption.UPDATE_KEYS) && options.isSet(SfOption.DEDUP_KEYS)) {
       options = options.with(SfOption.UPDATE_KEYS, options.get(SfOption.DEDUP_KEYS));
     }

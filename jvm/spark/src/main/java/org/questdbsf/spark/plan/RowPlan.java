@@ -45,10 +45,18 @@ public record RowPlan(
   /** The ordinal of a staging table's hidden column, which no row of Spark has. */
   public static final int ROW_NUMBER = Integer.MAX_VALUE;
 
+  /** The ordinal of the hidden constant of {@code timestamp=none}, which no row has either. */
+  static final int CONSTANT_TIME = ROW_NUMBER - 1;
+
   public RowPlan {
     columns = List.copyOf(columns);
     skipped = List.copyOf(skipped);
     textColumns = List.copyOf(textColumns);
+  }
+
+  /** Whether the designated timestamp is the hidden constant. */
+  public boolean hasConstantTime() {
+    return designated != null && designated.ordinal == CONSTANT_TIME;
   }
 
   /** Whether the rows have this column as a null without a type, which is not sent. */

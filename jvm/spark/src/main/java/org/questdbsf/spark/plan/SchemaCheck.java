@@ -56,7 +56,16 @@ public final class SchemaCheck {
   public static RowPlan plan(SfOptions options, StructType schema, TableDescription live) {
     RowPlan plan =
         new SchemaCheck(options, schema, live).plan(live == null && options.createsTable());
-    return live == null ? plan : plan.withTimesOf(live).withTextColumnsOf(live);
+    if (live == null) {
+      return plan;
+    }
+    Optional<String> mismatch = ConstantTime.mismatch(plan, live);
+    if (mismatch.isPresent()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "table '%s' is incompatible: %s.".formatted(live.name(), mismatch.get()));
+    }
+    return plan.withTimesOf(live).withTextColumnsOf(live);
   }
 
   /** Refuses what fails with any table, before a server is asked. */
@@ -84,7 +93,7 @@ public final class SchemaCheck {
 
   private List<ColumnMatch> matches() {
     int table = ordinalOf(SfOption.TABLE_COLUMN);
-    int timestamp = ordinalOf(SfOption.TIMESTAMP);
+    int timestamp = timestampOrdinal();
     return IntStream.range(0, fields.length)
         .filter(i -> i != table)
         .mapToObj(i -> column(i, i == timestamp))
@@ -106,7 +115,7 @@ public final class SchemaCheck {
 
   private RowPlan plan(boolean mayCreate) {
     int table = ordinalOf(SfOption.TABLE_COLUMN);
-    int timestamp = ordinalOf(SfOption.TIMESTAMP);
+    int timestamp = timestampOrdinal();
     if (table >= 0 && SparkType.of(fields[table].dataType()) != SparkType.STRING) {
       throw types.wrongType(fields[table], "table_column needs a string column");
     }
@@ -130,6 +139,9 @@ public final class SchemaCheck {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "the rows have no column to write; add one, or check unsupported=skip.");
+    }
+    if (ConstantTime.isAskedBy(options)) {
+      designated = ConstantTime.column(options, fields);
     }
     RowPlan plan =
         new RowPlan(options.text(SfOption.TABLE).orElse(null), table, designated, columns, skipped);
@@ -249,6 +261,10 @@ public final class SchemaCheck {
       }
     }
     return chosen;
+  }
+
+  private int timestampOrdinal() {
+    return ConstantTime.isAskedBy(options) ? -1 : ordinalOf(SfOption.TIMESTAMP);
   }
 
   private int ordinalOf(SfOption option) {

@@ -14,6 +14,7 @@ import org.apache.spark.sql.types.UserDefinedType;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -107,6 +108,7 @@ final class TypeChoice {
   private void checkName(StructField field) {
     String designated = facts == null ? null : facts.designated().orElse(null);
     if (designated != null
+        && !HiddenTime.isConstantIn(facts) // which has a rule of its own
         && !Names.fold(designated).equals(Names.fold(field.name()))
         && live.containsKey(Names.fold(field.name()))) {
       throw new SfException(

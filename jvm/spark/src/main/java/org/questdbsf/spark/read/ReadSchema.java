@@ -108,7 +108,7 @@ final class ReadSchema {
       faulty.values().forEach(RecordedType::orThrow);
       shown.addAll(all.values());
       if (HiddenTime.isName(shape.designated().orElse(null))) {
-        shown.remove(all.get(HiddenTime.COLUMN));
+        shown.remove(all.get(Names.fold(shape.designated().orElseThrow())));
       }
       return;
     }

@@ -12,6 +12,7 @@ import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StructField;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -81,7 +82,7 @@ final class KeyRepair {
     if (stored == null) {
       return;
     }
-    List<String> keys = table.dedupKeys();
+    List<String> keys = HiddenTime.visibleKeys(table);
     List<String> firmKeys = keys.stream().filter(key -> !variation.inColumn(key)).toList();
     if (!firmKeys.equals(keys) && !join(wanted, stored, firmKeys, "semi").isEmpty()) {
       throw mismatch(

@@ -13,6 +13,7 @@ import org.apache.spark.sql.functions;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
@@ -85,6 +86,9 @@ final class Scratch implements AutoCloseable {
 
   /** The repaired table's rows from the first to the last time of some rows, if there are any. */
   Optional<Dataset<Row>> storedAround(Dataset<Row> rows) {
+    if (HiddenTime.isConstantIn(table)) {
+      return Optional.of(io.read(forCopy()));
+    }
     Column time = RepairIo.column(table.designated().orElseThrow());
     Row span = rows.agg(functions.min(time), functions.max(time)).first();
     if (span.isNullAt(0)) {
@@ -102,6 +106,7 @@ final class Scratch implements AutoCloseable {
             .toList();
     String time = table.designated().orElseThrow(); // the frame may have another name for it
     return table.columns().keySet().stream()
+        .filter(column -> !HiddenTime.CONSTANT.equalsIgnoreCase(column))
         .filter(column -> column.equals(time) || filled.contains(Names.fold(column)))
         .toList();
   }

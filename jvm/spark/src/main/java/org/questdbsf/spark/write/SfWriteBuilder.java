@@ -5,6 +5,7 @@ import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOption;
@@ -42,7 +43,13 @@ record SfWriteBuilder(SfTable table, LogicalWriteInfo info, WritePlan plan, bool
         table.session(),
         info,
         table.readsIn(plan),
-        table.options().text(SfOption.TIMESTAMP).orElse(null));
+        () ->
+            table
+                .firstSeen()
+                .filter(HiddenTime::isConstantIn)
+                .map(ShuffledWrite::sharedByEqualKeys)
+                .or(() -> table.options().text(SfOption.TIMESTAMP))
+                .orElse(null));
   }
 
   @Override

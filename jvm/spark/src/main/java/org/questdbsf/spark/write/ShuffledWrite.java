@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.distributions.Distribution;
@@ -22,6 +23,8 @@ import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ValueKind;
+import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.plan.FlatSchema;
@@ -90,19 +93,26 @@ public record ShuffledWrite(
   /**
    * Adds the shuffle to an append that needs one.
    *
-   * @param timestamp the name of the designated timestamp, or null
+   * @param column names a column in which rows with equal keys are equal, or gives null
    */
   public static Write ifItReadsItsTable(
-      Write write, SparkSession session, LogicalWriteInfo info, OwnReads reads, String timestamp) {
+      Write write, SparkSession session, LogicalWriteInfo info, OwnReads reads, Supplier<String> column) {
     if (!reads.mayExist()) {
       return write;
     }
     reads.forbidRecomputation(session.sparkContext(), info.queryId());
     return new ShuffledWrite(
         write,
-        List.of(keyOf(info.schema().fields(), timestamp)),
+        List.of(keyOf(info.schema().fields(), column.get())),
         List.of(),
         session.sparkContext().defaultParallelism());
+  }
+
+  /** The designated timestamp, or a key in place of the hidden constant; null if there is none. */
+  public static String sharedByEqualKeys(TableDescription table) {
+    return HiddenTime.isConstantIn(table)
+        ? HiddenTime.visibleKeys(table).stream().findFirst().orElse(null)
+        : table.designated().orElse(null);
   }
 
   /**

@@ -71,7 +71,7 @@ class ColumnChangesTest {
     Errors.of(
         ErrorCode.SPARK_UNSUPPORTED,
         () -> ColumnChanges.apply(catalog, found, StructType.fromDDL("n BIGINT"), keys),
-        "constant timestamp");
+        "timestamp=none");
   }
 
   private static TableChange add(String column, String type) {

@@ -2,6 +2,7 @@ package org.questdbsf.spark.catalog;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.util.Map;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -30,6 +31,8 @@ class TableDefinitionTest {
           n INT, d DATE                     |              | _server_timestamp
           n INT, d DATE                     | dedup_keys=n | d
           n INT, d DATE                     | ttl=1 DAY    | d
+          n INT, ts TIMESTAMP               | timestamp=None;dedup_keys=n | _constant_timestamp
+          n INT, none TIMESTAMP             | timestamp=none;dedup_keys=n | none
           """)
   void choosesTheDesignatedTimestamp(String columns, String properties, String time) {
     assertTime(time, "DAY", define(columns, properties));
@@ -74,9 +77,44 @@ class TableDefinitionTest {
           a DATE, b DATE              | ttl=1 DAY            | CONFIG_MISSING       | [a, b]
           n INT                       | server_timestamp=off | CONFIG_MISSING       | server_timestamp
           _server_timestamp TIMESTAMP |                      | NAME_INVALID         | reserved
+          _constant_timestamp INT     |                      | NAME_INVALID         | reserved
+          n INT, at STRING            | dedup_keys=n         | CONFIG_MISSING       | timestamp=none
+          n INT                       | timestamp=none       | CONFIG_MISSING       | dedup_keys
+          n INT | timestamp=none;dedup_keys=n;ttl=1 DAY      | CONFIG_CONFLICT      | remove ttl
           """)
   void refusesADefinition(String columns, String properties, ErrorCode code, String words) {
     Errors.of(code, () -> define(columns, properties), words);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          n    |                | _constant_timestamp
+          n,d  |                | _constant_timestamp
+          n,ts |                | ts
+          n,ts | timestamp=none | _constant_timestamp
+          n,d  | timestamp=d    | d
+          n    | dedup_keys=N   | _constant_timestamp
+          """)
+  void aPrimaryKeyHasNoTimestampButItsOwn(String key, String properties, String time) {
+    assertTime(time, "DAY", defineKeyed(key, properties));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"timestamp=ts, lacks the designated timestamp", "dedup_keys=d, keep one"})
+  void rejectsWhatContradictsAPrimaryKey(String properties, String words) {
+    Errors.of(ErrorCode.CONFIG_CONFLICT, () -> defineKeyed("n", properties), words);
+  }
+
+  private static String defineKeyed(String columns, String properties) {
+    StructType schema = StructType.fromDDL("n INT NOT NULL, d DATE, ts TIMESTAMP");
+    PrimaryKey key = new PrimaryKey(List.of(columns.split(",")));
+    Map<String, String> given = key.addTo(OptionPairs.parse(properties), schema);
+    return new TableDefinition(CATALOG, "t", key.nullableIn(schema), given, null, null, false)
+        .checkNulls()
+        .statement("t");
   }
 
   private static Transform by(String function, String column) {

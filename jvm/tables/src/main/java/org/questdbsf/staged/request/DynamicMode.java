@@ -24,11 +24,12 @@ import org.questdbsf.staged.server.TimeRanges;
  */
 public record DynamicMode(StagingSql db, TableDescription table, ZoneId zone) {
   /**
-   * Whether the table's only time column is the hidden one that the connector adds and the server
-   * fills. Such a table is one partition to Spark, and has no days that a user could mean.
+   * Whether the table has the hidden constant, or the server's hidden time as its only time column.
+   * Such a table is one partition to Spark, and has no days that a user could mean.
    */
   static boolean isTimeless(TableDescription table) {
-    return HiddenTime.hides(table.designated()) && timeColumns(table) == 1;
+    return HiddenTime.isConstantIn(table)
+        || (HiddenTime.isServers(table.designated()) && timeColumns(table) == 1);
   }
 
   private static long timeColumns(TableDescription table) {

@@ -18,6 +18,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
@@ -40,6 +41,7 @@ import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
@@ -116,13 +118,14 @@ public final class StartCheck {
   }
 
   /**
-   * Plans a stream that has no input yet, far enough to send the rows of earlier runs. It asks no
-   * server, creates nothing and logs nothing.
+   * Plans a stream that has no input yet, far enough to send the rows of earlier runs. It
+   * creates nothing, logs nothing, and asks a server only if the options lack the timestamp.
    *
    * @throws SfException if a check fails
    */
   public LaneSettings withoutServer(long number) throws InterruptedException {
     this.number = number;
+    takeConstantFromTable();
     check(SparkRules.impliedBy(options), Reach.NONE);
     return settings();
   }
@@ -274,6 +277,9 @@ public final class StartCheck {
   }
 
   private void check(StreamPlan stream, Reach reach) throws InterruptedException {
+    if (reach != Reach.NONE) {
+      takeConstantFromTable();
+    }
     checkOptions(stream);
     letters = DeadLetterCheck.run(options, queryId, reach == Reach.CREATE);
     boolean waitsForever = streaming || (enclosing != null && options.commitOn().onDisk());
@@ -320,6 +326,23 @@ public final class StartCheck {
     checkValues(reach);
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();
+    }
+  }
+
+  /** A stream needs neither its timestamp nor its keys as options if the table has the constant. */
+  private void takeConstantFromTable() {
+    boolean hasKeys = options.isSet(SfOption.DEDUP_KEYS) || options.isSet(SfOption.UPDATE_KEYS);
+    boolean isComplete =
+        options.isSet(SfOption.TIMESTAMP)
+            ? hasKeys || !ConstantTime.isAskedBy(options)
+            : options.on(SfOption.SERVER_TIMESTAMP);
+    if (!streaming || isComplete || !options.isSet(SfOption.TABLE)) {
+      return;
+    }
+    TableDescription table = TargetLookup.peek(options).orElse(null);
+    options = ConstantTime.impliedBy(table, options);
+    if (!hasKeys && HiddenTime.isConstantIn(table) && !table.dedupKeys().isEmpty()) {
+      options = options.with(SfOption.DEDUP_KEYS, String.join(",", table.dedupKeys()));
     }
   }
 

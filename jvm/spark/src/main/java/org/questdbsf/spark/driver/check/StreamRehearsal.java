@@ -15,7 +15,7 @@ public final class StreamRehearsal {
   public static void run(SfOptions options, LogicalWriteInfo info, StreamPlan stream)
       throws InterruptedException {
     SparkRules.check(options, stream);
-    if (!HiddenTime.hides(options.text(SfOption.TIMESTAMP))) { // which the sink cannot plan
+    if (!HiddenTime.isServers(options.text(SfOption.TIMESTAMP))) { // which the sink cannot plan
       new StartCheck(options, info.schema(), true, info.queryId()).rehearse();
     } else if (options.on(SfOption.EXACTLY_ONCE) || options.on(SfOption.REQUIRE_DEDUP)) {
       OptionRules.checkStream(options.without(SfOption.TIMESTAMP)); // keys need the rows' own time

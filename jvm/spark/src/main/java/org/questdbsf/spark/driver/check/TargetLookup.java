@@ -14,8 +14,10 @@ import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.check.ServerProbe;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectSettings;
@@ -24,6 +26,9 @@ import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
@@ -65,6 +70,17 @@ final class TargetLookup {
       ConnectRefusal.throwIfPermanent(probe.failures(), waits);
     }
     note = server == null ? probe.failures().describe() : server.toString();
+  }
+
+  /** Looks a table up before the options are checked; empty if it is missing or unknown. */
+  static Optional<TableDescription> peek(SfOptions options) {
+    try {
+      ServerProbe once = new ServerProbe(ReadOptions.connectionOf(options).connectSettings());
+      return new ServerTables(once.bounded()).describe(options.get(SfOption.TABLE));
+    } catch (SfException e) {
+      LOG.debug("Cannot look up {}.", options.target(), e);
+      return Optional.empty();
+    }
   }
 
   /** Why no server was reached; empty if one was, or none was asked. */

@@ -15,6 +15,7 @@ import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.UserText;
@@ -118,7 +119,7 @@ public final class SchemaReport {
       refusal = e.detail();
     }
     String time = start.options().text(SfOption.TIMESTAMP).orElse(null);
-    if (time != null && !options.isSet(SfOption.TIMESTAMP)) {
+    if (time != null && !HiddenTime.isName(time) && !options.isSet(SfOption.TIMESTAMP)) {
       report.warning(
           "option timestamp",
           "is not set; a batch write uses " + time + ", the table's designated timestamp",
