@@ -173,6 +173,39 @@ def _running_totals(way: str, scene: Scene) -> str:
     return message
 
 
+def _option_against_the_constant(option: str, value: str, scene: Scene) -> str:
+    job = Readings(scene, "stream", **{option: value})
+    scene.spark.sql(
+        f"CREATE TABLE {job.catalog}.{job.table} (ts TIMESTAMP, sensor STRING, v BIGINT)"
+        " TBLPROPERTIES (timestamp 'none', dedup_keys 'sensor')"
+    )
+    message = error_of(job.run)
+    del job.options[find(r"[Rr]emove (?:the option )?(\w+)", message)[0]]
+    job.check(LATEST)
+    return message
+
+
+def _constant_in_the_rows(scene: Scene) -> str:
+    job = Readings(scene, "batch", timestamp="none", dedup_keys="sensor")
+    job.shape = lambda rows: rows.withColumnRenamed("ts", "_constant_timestamp")
+    message = error_of(job.run)
+    (column,) = find(r"name '(\w+)' is reserved.*drop the column", message)
+    job.shape = lambda rows: rows.withColumnRenamed("ts", "_constant_timestamp").drop(column)
+    job.check(LATEST)
+    return message
+
+
+def _primary_key_without_its_days(scene: Scene) -> str:
+    job = Readings(scene, "saveAsTable")
+    create = f"CREATE TABLE {job.catalog}.{job.table} (ts TIMESTAMP, sensor STRING, v BIGINT"
+    create += ", PRIMARY KEY (sensor))"
+    message = error_of(lambda: scene.spark.sql(f"{create} PARTITIONED BY (days(ts))"))
+    assert "remove the partitioning by time" in message
+    scene.spark.sql(create)
+    job.check(LATEST)
+    return message
+
+
 def _keys_for_the_servers_time(scene: Scene) -> str:
     scene.sql("DROP TABLE {}")
     scene.spark.sql(f"CREATE TABLE {scene.name} AS SELECT 'a' AS sensor, 1 AS v")
@@ -247,6 +280,11 @@ ALL: dict[str, Callable[[Scene], str]] = {
     **each("a partly stored micro-batch", _partly_stored_batch, "stream foreachBatch"),
     **each("complete: overwrite", _complete_mode, "stream toTable"),
     **each("keys without a time", _keys_without_time, "batch saveAsTable stream toTable"),
+    "timestamp=none with ttl": partial(_option_against_the_constant, "ttl", "1 DAY"),
+    "timestamp=none with row IDs": partial(_option_against_the_constant, "exactly_once", "on"),
+    "timestamp=none with a column": partial(_option_against_the_constant, "timestamp", "ts"),
+    "timestamp=none with its hidden column": _constant_in_the_rows,
+    "a primary key without its days": _primary_key_without_its_days,
     **each("running totals", _running_totals, "stream"),
     **each("a keyed table without a time", _keyed_table_without_time, "batch saveAsTable"),
 }

@@ -60,7 +60,10 @@ class ConstantTimeTest {
     save("explode(array(1, 2)) id, 'a' v", "append", CREATES);
     save("1 id, 'b' v", "append", Map.of());
     save("3 id, 'c' v", "append", Map.of("atomic", "on"));
-    save("'{\"id\":2,\"v\":\"d\"}' m", "append", Map.of("json_column", "m", "json_schema", "id INT, v STRING"));
+    save(
+        "'{\"id\":2,\"v\":\"d\"}' m",
+        "append",
+        Map.of("json_column", "m", "json_schema", "id INT, v STRING"));
     assertRows("[[1,b], [2,d], [3,c]]");
     save("1 id, 'e' v", "overwrite", Map.of("allow_truncate", "on", "replaceWhere", "id < 3"));
     assertRows("[[1,e], [3,c]]");
@@ -69,7 +72,10 @@ class ConstantTimeTest {
   @Test
   void aDynamicOverwriteReplacesAllRows() {
     save("1 id, now() seen", "append", CREATES);
-    save("2 id, timestamp(NULL) seen", "overwrite", Map.of("allow_truncate", "on", "partitionOverwriteMode", "dynamic"));
+    save(
+        "2 id, timestamp(NULL) seen",
+        "overwrite",
+        Map.of("allow_truncate", "on", "partitionOverwriteMode", "dynamic"));
     assertRows("[[2,null]]");
   }
 
@@ -118,7 +124,9 @@ class ConstantTimeTest {
 
   @Test
   void theConstantGoesToNoOtherTable() {
-    fails(() -> save("1 id", "append", Map.of("create_table", "on", "timestamp", "none")), "needs dedup_keys");
+    fails(
+        () -> save("1 id", "append", Map.of("create_table", "on", "timestamp", "none")),
+        "needs dedup_keys");
     sql("CREATE TABLE @ (id INT, ts TIMESTAMP) TBLPROPERTIES (dedup_keys 'id')");
     fails(() -> save("1 id", "append", CREATES), "TABLE_MISMATCH", "new table");
     assertRows("[]");
@@ -134,10 +142,14 @@ class ConstantTimeTest {
         Map.of("on_row_error", "dead_letter", "dead_letter_dir", queue.toString()));
     String letter;
     try (Stream<Path> files = Files.walk(queue)) {
-      letter = Files.readString(files.filter(one -> one.toString().endsWith(".jsonl")).findAny().orElseThrow());
+      letter =
+          Files.readString(
+              files.filter(one -> one.toString().endsWith(".jsonl")).findAny().orElseThrow());
     }
-    String line = "[{\"table\":\"%s\"},%s]".formatted(table, letter.strip().replace("\"v\":2.5", "\"v\":2"));
-    String withTime = line.replace("\"v\":2", "\"v\":3,\"_constant_timestamp\":\"2026-01-05T00:00:00Z\"");
+    String line =
+        "[{\"table\":\"%s\"},%s]".formatted(table, letter.strip().replace("\"v\":2.5", "\"v\":2"));
+    String withTime =
+        line.replace("\"v\":2", "\"v\":3,\"_constant_timestamp\":\"2026-01-05T00:00:00Z\"");
     try (RowReplay replay = new RowReplay("ws::addr=" + ADDR + ";")) {
       String[] reasons = replay.send(List.of(line, withTime));
       assertNull(reasons[0]);

@@ -198,7 +198,7 @@ public final class ColumnChanges {
         };
     if (!same && key.equals("ttl") && HiddenTime.isConstantIn(table)) {
       throw OptionRules.conflict(
-          "Cannot set ttl for table '%s'. %s".formatted(table.name(), ConstantTime.NO_TTL));
+          "Table '%s' cannot have a ttl. %s".formatted(table.name(), ConstantTime.NO_TTL));
     }
     if (!same) {
       throw OptionRules.unsupported(

@@ -12,8 +12,7 @@ import org.questdbsf.spark.options.Cures;
 
 /** Words how a table gets the keys that a MERGE or an UPDATE needs. Statements come last. */
 record KeyAdvice(String catalog, Identifier spelling, TableDescription table) {
-  private static final String USE_COPY =
-      "use a copy with timestamp=none. ";
+  private static final String USE_COPY = "use a copy with timestamp=none. ";
 
   String toGiveKeys() {
     if (table.designated().isEmpty()) {

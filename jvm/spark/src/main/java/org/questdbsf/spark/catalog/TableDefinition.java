@@ -128,7 +128,8 @@ public final class TableDefinition {
     if (plan.designated() == null) {
       OptionRules.checkServerTime(options);
     }
-    if (plan.hasConstantTime() && options.list(SfOption.DEDUP_KEYS).stream().allMatch(HiddenTime::isName)) {
+    if (plan.hasConstantTime()
+        && options.list(SfOption.DEDUP_KEYS).stream().allMatch(HiddenTime::isName)) {
       throw OptionRules.missing(
           "timestamp=none needs dedup_keys; set it to the columns that identify a row.");
     }

@@ -310,7 +310,9 @@ final class WriteCompletion {
 
   private void completeTime() {
     SfOptions options = draft.parsed();
-    if (!lacks(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP) || HiddenTime.isConstantIn(live)) {
+    if (!lacks(SfOption.TIMESTAMP)
+        || options.on(SfOption.SERVER_TIMESTAMP)
+        || HiddenTime.isConstantIn(live)) {
       return;
     }
     StructType rows = flat(options).schema();

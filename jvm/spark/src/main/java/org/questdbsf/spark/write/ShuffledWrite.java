@@ -96,7 +96,11 @@ public record ShuffledWrite(
    * @param column names a column in which rows with equal keys are equal, or gives null
    */
   public static Write ifItReadsItsTable(
-      Write write, SparkSession session, LogicalWriteInfo info, OwnReads reads, Supplier<String> column) {
+      Write write,
+      SparkSession session,
+      LogicalWriteInfo info,
+      OwnReads reads,
+      Supplier<String> column) {
     if (!reads.mayExist()) {
       return write;
     }

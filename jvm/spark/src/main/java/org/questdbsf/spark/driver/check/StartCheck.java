@@ -118,8 +118,8 @@ public final class StartCheck {
   }
 
   /**
-   * Plans a stream that has no input yet, far enough to send the rows of earlier runs. It
-   * creates nothing, logs nothing, and asks a server only if the options lack the timestamp.
+   * Plans a stream that has no input yet, far enough to send the rows of earlier runs. It creates
+   * nothing, logs nothing, and asks a server only if the options lack the timestamp.
    *
    * @throws SfException if a check fails
    */
