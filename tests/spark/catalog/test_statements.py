@@ -397,6 +397,8 @@ def test_a_primary_key_keeps_one_row_for_each_key(spark: Any, sql: Any) -> None:
     key = ", PRIMARY KEY (id))"
     if spark.version < "4.1":
         key = ") TBLPROPERTIES (timestamp 'none', dedup_keys 'id')"
+    else:
+        refused("only PRIMARY KEY", sql, "CREATE TABLE qdb.t (id INT, CHECK (id > 0))")
     sql(f"CREATE TABLE qdb.t (id INT, seen TIMESTAMP, n INT{key}")
     ((definition,),) = sql("SHOW CREATE TABLE qdb.t")
     sql("DROP TABLE qdb.t")

@@ -21,6 +21,7 @@ import org.apache.spark.sql.connector.catalog.StagedTable;
 import org.apache.spark.sql.connector.catalog.StagingTableCatalog;
 import org.apache.spark.sql.connector.catalog.SupportsNamespaces;
 import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableCatalogCapability;
 import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -50,6 +51,7 @@ import org.questdbsf.spark.catalog.ToTableCalls;
 import org.questdbsf.spark.driver.LookupOutages;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.CancellableWait;
+import org.questdbsf.spark.internals.Constraints;
 import org.questdbsf.spark.internals.CurrentSchema;
 import org.questdbsf.spark.internals.DirectQueries;
 import org.questdbsf.spark.internals.Pipelines;
@@ -99,6 +101,11 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   @Override
   public String name() {
     return name;
+  }
+
+  @Override
+  public Set<TableCatalogCapability> capabilities() {
+    return Constraints.capabilities();
   }
 
   @Override
@@ -308,7 +315,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Transform[] partitioning,
       Map<String, String> properties,
       TableDescription replaced) {
-    PrimaryKey key = new PrimaryKey(PlanLookup.primaryKey());
+    PrimaryKey key = new PrimaryKey(raised(Constraints::primaryKey));
     Map<String, String> definition =
         raised(() -> key.addTo(TableProperties.options(schema, partitioning, properties), schema));
     return new PendingTable(

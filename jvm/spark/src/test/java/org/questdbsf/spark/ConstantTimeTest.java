@@ -80,6 +80,16 @@ class ConstantTimeTest {
   }
 
   @Test
+  void anOverwriteKeepsTheNewestVersion() {
+    sql("CREATE TABLE @ (id INT, n INT) " + KEYED);
+    save(
+        "1 id, explode(array(2, 1)) n",
+        "overwrite",
+        Map.of("allow_truncate", "on", "version_column", "n"));
+    assertRows("[[1,2]]");
+  }
+
+  @Test
   void theCatalogKeepsTheKeys() {
     sql("CREATE TABLE @ " + KEYED + " AS SELECT explode(array(1, 2, 3)) id, 'a' v");
     sql("INSERT INTO @ VALUES (1, 'b')");

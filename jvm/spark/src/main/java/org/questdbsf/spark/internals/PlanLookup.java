@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.expressions.UserDefinedExpression;
 import org.apache.spark.sql.catalyst.plans.logical.CreateNamespace;
@@ -14,7 +13,6 @@ import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
-import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.execution.SQLExecution;
@@ -162,35 +160,6 @@ public final class PlanLookup {
               ? Scala.texts(replace.writeOptions())
               : null;
         });
-  }
-
-  /**
-   * The columns of the PRIMARY KEY in this thread's CREATE or REPLACE; empty if it has none. Spark
-   * 4.1 and later pass it to a catalog only in a class that Spark 3.5 lacks.
-   */
-  public static List<String> primaryKey() {
-    return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              if (running == null || !Scala.has(running.analyzed(), "tableSpec")) {
-                return null;
-              }
-              Object spec = Scala.call(running.analyzed(), "tableSpec");
-              return Scala.has(spec, "constraints") ? primaryKeyIn(spec) : null;
-            })
-        .orElse(List.of());
-  }
-
-  private static List<String> primaryKeyIn(Object spec) throws ReflectiveOperationException {
-    for (Object constraint : Scala.list(Scala.call(spec, "constraints"), Object.class)) {
-      if (constraint.getClass().getSimpleName().equals("PrimaryKey")) {
-        return Stream.of((NamedReference[]) Scala.call(constraint, "columns"))
-            .map(column -> String.join(".", column.fieldNames()))
-            .toList();
-      }
-    }
-    return List.of();
   }
 
   /** The reads of this thread's statement, with the filters that Spark has pushed into them. */

@@ -74,7 +74,7 @@ public record EqualKeys(String version, boolean keepsIdentical) {
     List<String> compared = new ArrayList<>(staging.columns().keySet());
     compared.remove(Numbering.COLUMN);
     String rows =
-        "SELECT cast(%s AS long) t, %s k, %s v, %s h, s.%s n FROM %s"
+        "SELECT cast(%s AS long) t, %s k, %s v, %s h, s.%s _staged_number FROM %s"
             .formatted(
                 NewRows.columnSql(staging.designated().orElseThrow()),
                 Checksums.hash(staging, keys.table().dedupKeys()),
@@ -83,7 +83,7 @@ public record EqualKeys(String version, boolean keepsIdentical) {
                 Numbering.COLUMN,
                 keys.rows().stagingFromClause(keys.table(), slice));
     String versions =
-        "SELECT t, k, v, count_distinct(h) c, max(n) sent FROM (%s)%s"
+        "SELECT t, k, v, count_distinct(h) c, max(_staged_number) sent FROM (%s)%s"
             .formatted(
                 rows,
                 hashPrefix.isEmpty() ? "" : " WHERE starts_with(k, '%s')".formatted(hashPrefix));
