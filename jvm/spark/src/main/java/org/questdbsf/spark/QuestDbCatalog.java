@@ -21,6 +21,7 @@ import org.apache.spark.sql.connector.catalog.StagedTable;
 import org.apache.spark.sql.connector.catalog.StagingTableCatalog;
 import org.apache.spark.sql.connector.catalog.SupportsNamespaces;
 import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableCatalogCapability;
 import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -40,6 +41,7 @@ import org.questdbsf.spark.catalog.Namesakes;
 import org.questdbsf.spark.catalog.NewStreamTable;
 import org.questdbsf.spark.catalog.PendingTable;
 import org.questdbsf.spark.catalog.PipelineTables;
+import org.questdbsf.spark.catalog.PrimaryKey;
 import org.questdbsf.spark.catalog.Schemas;
 import org.questdbsf.spark.catalog.SparkCache;
 import org.questdbsf.spark.catalog.SqlSettings;
@@ -49,6 +51,7 @@ import org.questdbsf.spark.catalog.ToTableCalls;
 import org.questdbsf.spark.driver.LookupOutages;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.CancellableWait;
+import org.questdbsf.spark.internals.Constraints;
 import org.questdbsf.spark.internals.CurrentSchema;
 import org.questdbsf.spark.internals.DirectQueries;
 import org.questdbsf.spark.internals.Pipelines;
@@ -98,6 +101,11 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   @Override
   public String name() {
     return name;
+  }
+
+  @Override
+  public Set<TableCatalogCapability> capabilities() {
+    return Constraints.capabilities();
   }
 
   @Override
@@ -307,13 +315,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Transform[] partitioning,
       Map<String, String> properties,
       TableDescription replaced) {
+    PrimaryKey key = new PrimaryKey(raised(Constraints::primaryKey));
     Map<String, String> definition =
-        raised(() -> TableProperties.options(schema, partitioning, properties));
+        raised(() -> key.addTo(TableProperties.options(schema, partitioning, properties), schema));
     return new PendingTable(
         cached,
         options,
         table,
-        schema,
+        key.nullableIn(schema),
         definition,
         replaced == null ? null : raised(() -> CatalogTable.changeable(replaced)));
   }
