@@ -335,10 +335,7 @@ def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None
     for name in given:
         needs = table()[name]["needs"]
         if needs and name not in lenient and is_set.isdisjoint(needs.split(" or ")):
-            when = (
-                " only when the table has these deduplication keys" if name == "dedup_keys" else ""
-            )
-            raise _conflict(f"{name} has no effect without {needs}; remove it{when}.")
+            raise _conflict(f"{name} has no effect without {needs}; remove it.")
 
 
 def _check_zone(zone: str) -> None:

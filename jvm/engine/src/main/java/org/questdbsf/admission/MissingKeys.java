@@ -44,7 +44,7 @@ final class MissingKeys {
           + (spec.isPlain()
               ? "give each row a new random UUID in that column"
               : "to backfill a period that the stream has not written, set replaceWhere to the"
-                  + " rows' own time range in an overwrite with allow_truncate=on, which gives"
+                  + " rows' own time range in an overwrite, which gives"
                   + " IDs, and deletes all stored rows of that range. To add rows beside stored"
                   + " ones, fill the column with uuid() and set atomic=on, or set exactly_once=on"
                   + " in a stream. To correct stored rows, use UPDATE, or select the metadata"

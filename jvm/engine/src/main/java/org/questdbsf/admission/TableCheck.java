@@ -1,5 +1,7 @@
 package org.questdbsf.admission;
 
+import org.questdbsf.qwp.Names;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +75,11 @@ public final class TableCheck implements AdmissionCheck {
   private final LongSupplier runBegan;
   private final KnownTables known;
   private final Schedule schedule;
-  private volatile Endpoint admitted;
+  
+/** The folded names of the tables that this run has seen, and so may not create again. */
+private volatile Set<String> existed = ConcurrentHashMap.newKeySet();
+
+private volatile Endpoint admitted;
   private volatile long run;
   private volatile Wait awaited;
   private volatile Told told;
@@ -129,7 +135,8 @@ public final class TableCheck implements AdmissionCheck {
       return false;
     }
     run = number;
-    known.clear(runBegan.getAsLong());
+existed = ConcurrentHashMap.newKeySet();
+known.clear(runBegan.getAsLong());
     return true;
   }
 
@@ -234,6 +241,7 @@ public final class TableCheck implements AdmissionCheck {
     }
     TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
     once.begin(run);
+once.existed = existed;
     try {
       once.require(spec);
       once.admit(endpoint);
@@ -433,13 +441,16 @@ public final class TableCheck implements AdmissionCheck {
       boolean repairs)
       throws AdmissionDenied, InterruptedException {
     boolean created = seen.table() == null;
-    own.unrecorded |= created && spec.onMissing() == OnMissingTable.CREATE;
-    TableDescription table = created ? TableDdl.create(sql, endpoint, spec) : seen.table();
+    boolean once = spec.onMissing() == OnMissingTable.CREATE_ONCE;
+boolean mustStay = spec.onMissing() == OnMissingTable.FAIL || once && existed.contains(Names.fold(spec.table()));
+own.unrecorded |= created && !mustStay;
+TableDescription table = created ? TableDdl.create(sql, endpoint, spec, !mustStay) : seen.table();
+if (once) { existed.add(Names.fold(spec.table())); }
     boolean byServer =
         replaced != null
             && mayBeAutoCreated(table)
             && (own.unprovenOn.contains(endpoint) || !mayBeAutoCreated(replaced));
-    if (replaced != null && spec.onMissing() == OnMissingTable.FAIL) {
+    if (replaced != null && mustStay) {
       refuseAutoCreated(endpoint, replaced, table, byServer);
     }
     if (repairs || created && repair.isDue(endpoint, spec, table, run)) {
@@ -539,7 +550,7 @@ public final class TableCheck implements AdmissionCheck {
     if (spec.mustBeChecked()) {
       String problem =
           ("cannot be checked through SQL: %s (path: %s); %s, or remove exactly_once, create_table,"
-                  + " on_missing_table, require_dedup and update_keys, which need it")
+                  + " on_missing_table, require_dedup and update_keys or dedup_keys, which need it")
               .formatted(e.describe(), sql.path(), e.advice());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }

@@ -52,16 +52,20 @@ final class TableDdl {
 
   private TableDdl() {}
 
-  /** Creates a missing table. Returns it, whether this call or a concurrent client created it. */
-  static TableDescription create(SqlOverHttp sql, Endpoint endpoint, TableSpec spec)
-      throws AdmissionDenied, InterruptedException {
-    String table = spec.table();
-    if (spec.onMissing() == OnMissingTable.FAIL) {
-      String problem =
-          "does not exist; create it, or set create_table=on (on_missing_table=create)";
-      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
-    }
-    NewTableCheck.verify(endpoint, spec);
+  /**
+ * Creates a missing table. Returns it, whether this call or a concurrent client created it.
+ *
+ * @param mayCreate false to fail instead
+ */
+static TableDescription create(SqlOverHttp sql, Endpoint endpoint, TableSpec spec, boolean mayCreate)
+throws AdmissionDenied, InterruptedException {
+String table = spec.table();
+if (!mayCreate) {
+String problem =
+"does not exist; create it, or set create_table=on (on_missing_table=create)";
+throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
+}
+NewTableCheck.verify(endpoint, spec);
     String ddl = Sql.abbreviate(spec.createDdl());
     SqlFailure refused = null;
     try {

@@ -132,20 +132,25 @@ public record TableSpec(
     FAIL,
     /** The table is created with the requested DDL. */
     CREATE,
-    /**
-     * The server creates the table from the first rows. Plain senders use this; the sink does not.
+/** As {@link #CREATE} until the run has seen the table, and as {@link #FAIL} from then on. */
+CREATE_ONCE,
+/**
+ * The server creates the table from the first rows. Plain senders use this; the sink does not.
      */
-    BY_SERVER
-  }
+    BY_SERVER;
 
-  public TableSpec {
+/** Whether the connector may create the table. */
+public boolean creates() { return this == CREATE || this == CREATE_ONCE; }
+}
+
+public TableSpec {
     Objects.requireNonNull(table, "table");
     Objects.requireNonNull(onMissing, "onMissing");
     columns = List.copyOf(columns);
     dedupKeys = List.copyOf(dedupKeys);
     updateKeys = List.copyOf(updateKeys);
     sparkTypes = sparkTypes == null ? null : Map.copyOf(sparkTypes);
-    if (onMissing == OnMissingTable.CREATE && createDdl == null) {
+    if (onMissing.creates() && createDdl == null) {
       throw new IllegalArgumentException("CREATE needs a statement, table " + table);
     }
   }
@@ -231,7 +236,7 @@ public record TableSpec(
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */
   boolean mustBeChecked() {
-    return mustExist || onMissing == OnMissingTable.CREATE || requireDedup || !updateKeys.isEmpty();
+    return mustExist || onMissing == OnMissingTable.CREATE || expectsKeys();
   }
 
   /** Whether the table must have deduplication keys, or is created with them. */
@@ -368,7 +373,7 @@ public record TableSpec(
     public TableSpec build() {
       List<String> keys = withDesignated(dedupKeys);
       String ddl =
-          onMissing == OnMissingTable.CREATE ? TableDdl.statement(this, keys, false) : null;
+          onMissing.creates() ? TableDdl.statement(this, keys, false) : null;
       return new TableSpec(
           table,
           columns,

@@ -156,7 +156,7 @@ final class PythonTables {
             case STORE -> " Only with commit_on=store.";
             case SF_DIR -> " Only with sf_dir.";
 
-            case CREATE_TABLE -> " Only with create_table or on_missing_table=create.";
+            
           };
       String byDefault =
           option.defaultValue() == null ? "" : " Default: " + option.defaultValue() + ".";

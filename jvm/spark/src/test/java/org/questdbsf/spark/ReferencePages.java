@@ -290,7 +290,7 @@ public final class ReferencePages {
       case STORE -> " *Only with `commit_on=store`.*";
       case SF_DIR -> " *Only with `sf_dir`.*";
 
-      case CREATE_TABLE -> " *Only with `create_table=on` or `on_missing_table=create`.*";
+      
     };
   }
 

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.catalog;
 
+import org.questdbsf.spark.driver.check.TimeColumn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +45,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   /** Keys in the metadata of a column that was read: its type there, and its unit as a Long. */
   private static final String TYPE_METADATA = "questdb.type";
 
-  static final String UNIT_METADATA = "questdb.unit";
+  static final String UNIT_METADATA = TimeColumn.UNIT_METADATA;
 
   /** A decimal of up to this many digits reads the same from the nearest double. */
   private static final int DOUBLE_DIGITS = 15;
@@ -139,7 +140,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   /** The sink's options: those of the write over the catalog's, completed from the table. */
   public SfOptions options(StructType rows, Map<String, String> ofWrite, boolean streaming) {
     checkDefinition(rows, CatalogOptions.lowerCase(ofWrite));
-    SfOptions options = catalog.forWrite(table.name(), ofWrite, streaming);
+    SfOptions options = catalog.forWrite(table.name(), ofWrite, streaming).forExistingTable();
     StructType flat = new FlatSchema(options, rows).schema();
     String designated = table.designated().orElse("");
     if (HiddenTime.isName(designated)) {
@@ -150,12 +151,10 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     }
     options = byDefault(options, SfOption.NEW_COLUMNS, "error");
     checkNotRaw(options, rows, flat);
-    if (!streaming) {
-      options = byDefault(options, SfOption.ALLOW_TRUNCATE, "on"); // OVERWRITE says so itself
-    }
+    
     boolean usesKeys = streaming || options.createsTable(); // for update mode, or a dropped table
     if (usesKeys && options.isSet(SfOption.TIMESTAMP) && !table.dedupKeys().isEmpty()) {
-      options = options.with(SfOption.DEDUP_KEYS, String.join(",", table.dedupKeys()));
+      options = options.inheriting(SfOption.DEDUP_KEYS, String.join(",", table.dedupKeys()));
     }
     if (options.createsTable() && table.isPartitioned()) {
       options = options.with(SfOption.PARTITION_BY, table.partitionBy());

@@ -96,7 +96,7 @@ final class Replacement {
   private static StagedWrite removing(
       CatalogOptions catalog, TableDescription table, Map<String, String> given, Replaced rows) {
     SfOptions options = catalog.forWrite(table.name(), given, false);
-    OptionRules.checkOverwrite(Insertion.byDefault(options, SfOption.ALLOW_TRUNCATE, "on"));
+    OptionRules.checkOverwrite(options);
     return new StagedWrite(catalog.connection(), table.name(), rows, catalog.patienceMillis(given))
         .allowingForViews(options.allowed());
   }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.catalog;
 
+import org.questdbsf.spark.driver.check.TimeChoice;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -145,7 +146,7 @@ public final class TableDefinition {
     }
   }
 
-  Optional<TimeTrial.Bounds> trial() {
+  Optional<TimeChoice.Bounds> trial() {
     return choice == null ? Optional.empty() : choice.trial();
   }
 

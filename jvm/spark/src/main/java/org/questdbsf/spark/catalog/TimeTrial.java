@@ -1,5 +1,6 @@
 package org.questdbsf.spark.catalog;
 
+import org.questdbsf.spark.driver.check.TimeChoice.Bounds;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.function.UnaryOperator;
@@ -23,13 +24,7 @@ import org.questdbsf.spark.write.ForwardingWriter;
  * the values.
  */
 final class TimeTrial implements BatchWrite {
-  /**
-   * The values that a timestamp certainly may have, in Spark's microseconds.
-   *
-   * @param options and {@code frame} make the {@link FlatSchema} in which it has this ordinal
-   */
-  record Bounds(SfOptions options, StructType frame, int ordinal, long first, long last)
-      implements Serializable {}
+  
 
   private final BatchWrite write;
   private final Bounds bounds;

@@ -113,7 +113,7 @@ public record FormatWrite(
 
     SfOptions corrected = draft.parsed();
     boolean canOverwrite =
-        corrected.on(SfOption.ALLOW_TRUNCATE)
+        draft.suggestsOverwrite()
             && Stream.of(SfOption.SF_DIR, SfOption.TABLE_COLUMN, SfOption.EXACTLY_ONCE)
                 .noneMatch(corrected::isSet);
     if (canOverwrite && !draft.omitsUnknown()) {

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.correction;
 
+import org.questdbsf.metadata.HiddenTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +44,7 @@ final class WriteCompletion {
   private final SfException refusal;
   private final OptionDraft draft;
   private boolean tableIsMissing;
-  private boolean lacksSql; // create_table needs SQL, so it is no advice then
+  
   @Nullable private TableDescription live; // null if the table is missing, or nobody has told
 
   WriteCompletion(FormatWrite write, FormatWrite.Mode mode, SfException refusal) {
@@ -138,31 +139,19 @@ final class WriteCompletion {
         tableIsMissing = live == null;
       } catch (SfException e) {
         tableIsMissing = false; // the rehearsal tells a wrong login or port from an outage
-        lacksSql = e.getCause() instanceof SqlFailure cause && cause.isBlocked();
+        
       }
     }
   }
 
   private void completeCreation() {
     SfOptions options = draft.parsed();
-    if (options.createsTable() || lacksSql) {
-      return;
-    }
-    if (!lacks(SfOption.CREATE_TABLE, SfOption.ON_MISSING_TABLE)) {
-      if (tableIsMissing) {
-        draft.leaveToUser("the options forbid creating the missing " + options.target() + ".");
-      }
-    } else if (tableIsMissing) {
-      add(SfOption.CREATE_TABLE, "on", "because " + options.target() + " does not exist");
-    } else if (live == null) {
-      add(SfOption.CREATE_TABLE, "on", "unless the table exists");
-    } else if (options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
+    if (tableIsMissing && !options.mayCreateTable()) {
+draft.leaveToUser("the options forbid creating the missing " + options.target() + ".");
+} else if (live != null && options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
       draft.leaveToUser(
           "the table exists without these dedup_keys; add the keys to the table in QuestDB, and"
               + " remove the option.");
-    } else if (!lacks(SfOption.DEDUP_KEYS, SfOption.PARTITION_BY, SfOption.TTL)) {
-      draft.note("the table exists, and no option changes its keys, partitions or TTL.");
-      add(SfOption.CREATE_TABLE, "on", "which the table definition options require");
     }
   }
 
@@ -313,7 +302,8 @@ final class WriteCompletion {
       return;
     }
     StructType rows = flat(options).schema();
-    if (!mode.isStream() && !options.on(SfOption.EXACTLY_ONCE) && tableDecidesTime(rows)) {
+    boolean isHidden = live != null && HiddenTime.hides(live.designated());
+if (!options.on(SfOption.EXACTLY_ONCE) && (isHidden || (!mode.isStream() && tableDecidesTime(rows)))) {
       return;
     }
     List<String> times = timeColumns(rows);
@@ -324,8 +314,8 @@ final class WriteCompletion {
         draft.note("set timestamp to the designated timestamp column, one of " + times + ".");
       }
       draft.ask("timestamp", times.get(0));
-    } else {
-      boolean hasKeys =
+    } else if (!tableIsMissing || draft.lacksKeys() || !lacks(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.EXACTLY_ONCE, SfOption.SERVER_TIMESTAMP)) {
+boolean hasKeys =
           live != null
               && !live.dedupKeys().isEmpty()
               && !live.dedupKeys().contains(TableSpec.ROW_ID);
@@ -383,17 +373,11 @@ final class WriteCompletion {
     }
     if (draft.hasCondition() && mode == FormatWrite.Mode.UNTOLD) {
       draft.leaveToUser(
-          "check that you have set mode(\"overwrite\") and allow_truncate=on, which replaceWhere"
-              + " needs.");
+          "check that you have set mode(\"overwrite\"), which replaceWhere needs.");
     } else if (mode == FormatWrite.Mode.APPEND) {
       OptionRules.checkAppend(draft.parsed());
     }
-    boolean mayOverwrite =
-        mode == FormatWrite.Mode.OVERWRITE
-            || (mode == FormatWrite.Mode.UNTOLD && !lacks(SfOption.PARTITION_OVERWRITE_MODE));
-    if (mayOverwrite && lacks(SfOption.ALLOW_TRUNCATE) && write.partitionColumns().isEmpty()) {
-      add(SfOption.ALLOW_TRUNCATE, "on", "which an overwrite needs");
-    }
+    
     if (!Streams.isOnThisThread()) { // foreachBatch gives its writes a sender_id
       OptionRules.checkBatch(draft.parsed());
     }

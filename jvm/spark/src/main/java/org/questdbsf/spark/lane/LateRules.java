@@ -99,7 +99,7 @@ record LateRules(LaneSettings settings, KnownTables known) {
   private Optional<SfException> ofTimestamps(TableState state) {
     return new OwnTimestamps(settings.options(), settings.plan(), state.table())
         .rejection()
-        .filter(any -> state.table() != null || settings.options().createsTable());
+        .filter(any -> state.table() != null || settings.onMissing().creates());
   }
 
   /** A task cannot tell whether these have changed under a running stream, which must go on. */
@@ -162,7 +162,7 @@ record LateRules(LaneSettings settings, KnownTables known) {
   /** A lane records a new table before it sends rows, so only an empty one is worth waiting for. */
   private boolean getsRecord(StoredValues stored) throws SqlFailure, InterruptedException {
     for (int look = 0; look < LOOKS_FOR_RECORD; look++) {
-      boolean isSettled = !settings.options().createsTable() || stored.mayHaveRows();
+      boolean isSettled = !settings.onMissing().creates() || stored.mayHaveRows();
       var types = RecordedTypes.afterCreation(stored.sql(), stored.host(), stored.table());
       if (ofZones(stored.table(), types).isEmpty()) {
         return true;

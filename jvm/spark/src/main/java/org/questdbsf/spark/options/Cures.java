@@ -61,8 +61,7 @@ public final class Cures {
             .collect(Collectors.joining());
     return ("call this in foreachBatch, and add any other options for the connection and the"
             + " columns:"
-            + " df.write.format(\"questdb-sf\").mode(\"overwrite\")%s.option(\"create_table\","
-            + " \"on\").option(\"allow_truncate\", \"on\").option(\"partitionOverwriteMode\","
+            + " df.write.format(\"questdb-sf\").mode(\"overwrite\")%s.option(\"partitionOverwriteMode\","
             + " \"static\").save(\"%s\")")
         .formatted(stated, table);
   }
@@ -75,7 +74,7 @@ public final class Cures {
 
   /** How a table gets a key. The option {@code dedup_keys} alone changes no existing table. */
   public static String giveKey(SfOptions options) {
-    return ("A new table gets its key from dedup_keys with create_table=on, and an existing one"
+    return ("A new table gets its key from dedup_keys, and an existing one"
             + " from ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(…) with the designated timestamp"
             + " and the key columns. Rows with equal values in these deduplication keys replace"
             + " each other.")

@@ -22,7 +22,7 @@ public final class ForeignOptions {
   private static final String OTHER = "another connector's";
   private static final String KEYS =
       "a row replaces the one with the same timestamp and keys, which a new table gets from"
-          + " dedup_keys with create_table=on, and an existing one from ALTER TABLE … DEDUP ENABLE"
+          + " dedup_keys, and an existing one from ALTER TABLE … DEDUP ENABLE"
           + " UPSERT KEYS(…)";
 
   private static final Pattern SUBQUERY =
@@ -138,7 +138,7 @@ public final class ForeignOptions {
         new ForeignOption(
             JDBC,
             "createTableOptions",
-            "use create_table=on, and put the clauses into timestamp, partition_by, ttl and"
+            "put the clauses into timestamp, partition_by, ttl and"
                 + " dedup_keys, as in partition_by=DAY",
             ForeignOptions::tableClauses),
         new ForeignOption(
@@ -149,7 +149,7 @@ public final class ForeignOptions {
         byHand(
             OTHER,
             "expireAfterSeconds retention retention.ms",
-            "use create_table=on, and set ttl to the same period, as a number of HOURS or DAYS"),
+            "set ttl to the same period, as a number of HOURS or DAYS"),
         new ForeignOption(
             DELTA,
             "merge-schema",
@@ -164,7 +164,7 @@ public final class ForeignOptions {
             DELTA,
             "overwriteSchema",
             "remove it: saveAsTable in overwrite mode replaces the columns of a table in the"
-                + " catalog, whereas save() keeps them, adds new ones and needs allow_truncate=on",
+                + " catalog, whereas save() keeps them and adds new ones",
             ForeignOptions::overwrite),
         needless(OTHER, "tableComment userMetadata", "QuestDB keeps no comments"));
   }
@@ -174,14 +174,13 @@ public final class ForeignOptions {
         new ForeignOption(
             JDBC,
             "truncate confirm.truncate",
-            "mode(\"overwrite\") needs allow_truncate=on, and keeps the table's definition",
+            "mode(\"overwrite\") keeps the table's definition",
             ForeignOptions::overwrite),
         needless(JDBC, "cascadeTruncate", "QuestDB has no foreign keys"),
         new ForeignOption(
             OTHER,
             "mode saveMode",
-            "remove it; a write calls mode(\"append\"), or mode(\"overwrite\") with"
-                + " allow_truncate=on",
+            "remove it; a write calls mode(\"append\"), or mode(\"overwrite\")",
             ForeignOptions::mode),
         new ForeignOption(
             KAFKA,
@@ -224,7 +223,7 @@ public final class ForeignOptions {
             OTHER,
             "sessionInitStatement prepareQuery preActions postActions",
             "remove it. If its SQL deletes the rows that this write loads again, use"
-                + " mode(\"overwrite\") with allow_truncate=on, and set replaceWhere to the same"
+                + " mode(\"overwrite\"), and set replaceWhere to the same"
                 + " condition. Run other SQL with questdb_sf.spark.execute"),
         byHand(
             OTHER,
@@ -419,7 +418,7 @@ public final class ForeignOptions {
       draft.leaveToUser();
       return;
     }
-    draft.offer("create_table", "on");
+    
     Optional.ofNullable(clauses.group("time")).ifPresent(time -> draft.offer("timestamp", time));
     Optional.ofNullable(clauses.group("unit")).ifPresent(unit -> draft.offer("partition_by", unit));
     Optional.ofNullable(clauses.group("ttl")).ifPresent(ttl -> draft.offer("ttl", ttl));
@@ -442,12 +441,12 @@ public final class ForeignOptions {
 
   /** For options that are of use only in an overwrite, whatever their value. */
   private static void overwrite(OptionDraft draft, String value) {
-    draft.offer("allow_truncate", "on");
+draft.expectOverwrite();
   }
 
   private static void mode(OptionDraft draft, String value) {
     if (value.equalsIgnoreCase("overwrite")) {
-      draft.offer("allow_truncate", "on");
+      draft.expectOverwrite();
     } else if (!value.equalsIgnoreCase("append")) {
       draft.leaveToUser(); // the other modes protect a table that exists
     }

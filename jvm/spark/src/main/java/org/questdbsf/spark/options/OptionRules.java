@@ -61,7 +61,15 @@ public final class OptionRules {
     if (options.on(SfOption.ATOMIC)) {
       throw conflict("atomic=on applies only to batch writes; remove it.");
     }
-    if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
+    // These shape the rows before the table is known.
+if (options.on(SfOption.EXACTLY_ONCE) || options.isSet(SfOption.VERSION_COLUMN) || options.isSet(SfOption.JSON_COLUMN)) {
+requireTimestamp(options);
+}
+}
+
+/** Rejects a stream whose timestamp neither an option nor its table names. */
+public static void requireTimestamp(SfOptions options) {
+if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       throw missing(
           "timestamp is not set; set it to the designated timestamp column. Without it, resent rows"
               + " get a new timestamp and cannot be deduplicated. "
@@ -123,8 +131,7 @@ public final class OptionRules {
   public static void checkOverwrite(SfOptions options) {
     if (!options.on(SfOption.ALLOW_TRUNCATE)) {
       throw unsupported(
-          ("Cannot overwrite %s, or delete from it: that removes rows. Set allow_truncate=on to"
-                  + " allow it, or use mode(\"append\").")
+          ("Cannot overwrite %s, or delete from it: allow_truncate=off forbids removing rows. Set allow_truncate=on to allow it, or use mode(\"append\").")
               .formatted(options.target()));
     }
     checkStaged(options, "mode(\"overwrite\")");
@@ -257,12 +264,7 @@ public final class OptionRules {
         || needed.stream().anyMatch(setting -> Combination.has(options, setting))) {
       return;
     }
-    if (option == SfOption.DEDUP_KEYS) {
-      throw conflict(
-          "dedup_keys has no effect without create_table=on; remove it only when the table has"
-              + " these deduplication keys. "
-              + Cures.giveKey(options));
-    }
+    
     String problem =
         option.where() == SfOption.Where.STORE
             ? "with commit_on=" + options.commitOn().text() + "; remove it or set commit_on=store"
@@ -280,8 +282,7 @@ public final class OptionRules {
             + " well as the credentials, url and dbtable. A table that already exists in QuestDB"
             + " needs no CREATE TABLE. "
             + Cures.ADD_CATALOG
-            + " Without the catalog, save() needs mode(\"append\"), a new table needs"
-            + " create_table=on and timestamp, and SQL reads through CREATE TEMPORARY VIEW.");
+            + " Without the catalog, save() needs mode(\"append\"), and SQL reads through CREATE TEMPORARY VIEW.");
   }
 
   public static SfException unsupported(String message) {

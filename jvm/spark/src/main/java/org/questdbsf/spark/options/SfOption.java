@@ -179,26 +179,18 @@ public enum SfOption {
           + " json_schema allows the connector to round its values."),
 
   // Tables
-  CREATE_TABLE(
-      bool(),
-      "off",
-      "Create the table before the first write if it does not exist, using partition_by, ttl and"
-          + " dedup_keys."),
+  CREATE_TABLE(bool(), "on",
+"Create the table at the start if it does not exist, using partition_by, ttl and dedup_keys. A table that a stream has already written is created again only if you set this option to on yourself."),
   PARTITION_BY(
       oneOf(Stream.of(PartitionUnit.values()).map(PartitionUnit::sql).toArray(String[]::new)),
       "DAY",
-      Where.CREATE_TABLE,
       "Partition size of a table that the connector creates. Partitions of minutes require"
           + " QuestDB 10.3."),
   TTL(
-      of(STRING),
-      null,
-      Where.CREATE_TABLE,
+      of(STRING), null,
       "Time to live (retention period) of a table that the connector creates, such as 30 DAYS."),
   DEDUP_KEYS(
-      of(LIST),
-      null,
-      Where.CREATE_TABLE,
+      of(LIST), null,
       "Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition"
           + " to the designated timestamp. An existing table must have the same keys. Default:"
           + " update_keys."),
@@ -208,8 +200,7 @@ public enum SfOption {
       "What to do if the table is missing at startup or is dropped while the query runs. fail:"
           + " fail the query, even if the connector cannot look the table up through SQL. create:"
           + " create the table as configured. If in-flight rows made the server recreate the table"
-          + " without deduplication keys, the connector enables dedup_keys on it. Default: create"
-          + " with create_table=on, otherwise fail."),
+          + " without deduplication keys, the connector enables dedup_keys on it. By default, create_table decides."),
   NEW_COLUMNS(
       oneOf("add", "error"),
       "add",
@@ -219,12 +210,10 @@ public enum SfOption {
           + " mergeSchema=false means error."),
   REQUIRE_DEDUP(
       bool(), "off", "Fail the write if the table has no deduplication keys (DEDUP UPSERT KEYS)."),
-  ALLOW_TRUNCATE(
-      bool(),
-      "off",
+  ALLOW_TRUNCATE(bool(), "on",
       Where.BATCH,
       "Allow overwrites and deletes to remove rows from the table. Old rows are removed only"
-          + " after the server has applied all new rows. In the catalog, the default is on."),
+          + " after the server has applied all new rows. Set it to off to reject them."),
   PARTITION_OVERWRITE_MODE(
       oneOf("static", "dynamic"),
       null,
@@ -468,9 +457,7 @@ public enum SfOption {
     /** In a batch write, not on a stream. */
     BATCH,
     STORE("commit_on=store"),
-    SF_DIR("sf_dir"),
-
-    CREATE_TABLE("create_table=on", "on_missing_table=create");
+    SF_DIR("sf_dir");
 
     private final List<String> settings;
 

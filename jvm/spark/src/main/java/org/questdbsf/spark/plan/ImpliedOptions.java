@@ -45,7 +45,8 @@ public final class ImpliedOptions {
     if (keys.isEmpty() || !ofRows || !options.isSet(SfOption.TIMESTAMP)) {
       return options; // keys may also go by the table's name for its designated timestamp
     }
-    if (options.createsTable() && !options.isSet(SfOption.DEDUP_KEYS)) {
+    boolean creates = live == null ? options.mayCreateTable() : options.createsTable();
+if (creates && !options.isSet(SfOption.DEDUP_KEYS)) {
       options = options.with(SfOption.DEDUP_KEYS, options.get(SfOption.UPDATE_KEYS));
     }
     String time = options.get(SfOption.TIMESTAMP);

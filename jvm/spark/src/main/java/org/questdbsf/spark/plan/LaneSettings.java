@@ -352,8 +352,9 @@ public record LaneSettings(
 
   /** The requirements on a table for these rows. */
   public TableSpec table(String name) {
-    return SenderSettings.table(
-        options, plan, name, onMissing, staged == null ? null : staged.ttl());
+    // The driver has checked the keys of a staged write's own table.
+SfOptions required = staged == null ? options : options.without(SfOption.DEDUP_KEYS);
+return SenderSettings.table(required, plan, name, onMissing, staged == null ? null : staged.ttl());
   }
 
   @Override

@@ -45,13 +45,7 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
     return table != null && table.columnType(column.name()).isPresent();
   }
 
-  /** The only timestamp column, which a new table takes as its designated timestamp. */
-  public Optional<String> only() {
-    List<ColumnPlan> own = unused();
-    return own.size() == 1 && own.get(0).target().type() != QwpType.DATE
-        ? Optional.of(own.get(0).name())
-        : Optional.empty();
-  }
+  
 
   /** CONFIG_MISSING, if the rows have timestamps and would get the server's time. */
   public Optional<SfException> rejection() {

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.plan;
 
+import org.questdbsf.metadata.HiddenTime;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -139,18 +140,25 @@ public final class SenderSettings {
         spec.column(column.name(), column.target().type(), column.target().ddl());
       }
     }
-    if (plan.designated() == null && onMissing == OnMissingTable.CREATE) {
-      spec.designated("timestamp", QwpType.TIMESTAMP); // the server's own name for it
-    }
-    if (onMissing == OnMissingTable.CREATE) {
+    if (plan.designated() == null && onMissing.creates()) {
+spec.designated(serverTimeColumn(options), QwpType.TIMESTAMP);
+}
+if (onMissing.creates()) {
       spec.partitionBy(options.get(SfOption.PARTITION_BY))
           .dedupKeys(
               options.on(SfOption.EXACTLY_ONCE)
                   ? List.of(TableSpec.ROW_ID)
                   : options.list(SfOption.DEDUP_KEYS));
-    }
-    return spec.ttl(options.createsTable() ? options.text(SfOption.TTL).orElse(null) : null);
-  }
+} else if (options.isOwn(SfOption.DEDUP_KEYS) && plan.designated() != null) {
+spec.dedupKeys(options.list(SfOption.DEDUP_KEYS));
+}
+return spec.ttl(options.text(SfOption.TTL).orElse(null));
+}
+
+/** The column is visible only on request, and then has the server's own name for it. */
+private static String serverTimeColumn(SfOptions options) {
+return options.on(SfOption.SERVER_TIMESTAMP) ? "timestamp" : HiddenTime.COLUMN;
+}
 
   /** The requirements on a table for these rows. */
   public static TableSpec table(
@@ -203,7 +211,7 @@ public final class SenderSettings {
     }
     ColumnPlan own = plan.designated();
     String time =
-        known.flatMap(TableDescription::designated).orElse(own == null ? "timestamp" : own.name());
+        known.flatMap(TableDescription::designated).orElse(own == null ? serverTimeColumn(options) : own.name());
     TableSpec built =
         spec.column(Numbering.COLUMN, QwpType.LONG)
             .designated(

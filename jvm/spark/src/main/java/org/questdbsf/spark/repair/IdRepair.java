@@ -71,7 +71,7 @@ final class IdRepair {
           SaveMode.Overwrite,
           scratch
               .options()
-              .with(SfOption.ALLOW_TRUNCATE, "on")
+              
               .with(SfOption.PARTITION_OVERWRITE_MODE, "static"));
       copyMissing(scratch, table, scratch.columns(given, variation.columns()));
     }

@@ -66,7 +66,9 @@ final class RepairIo {
   }
 
   void write(Dataset<Row> rows, SaveMode mode, SfOptions options) {
-    rows.write().format(FORMAT).mode(mode).options(DerivedOptions.encode(ofStream, options)).save();
+    // The stream has already written its table.
+Map<String, String> all = DerivedOptions.encode(ofStream, options.forExistingTable());
+rows.write().format(FORMAT).mode(mode).options(all).save();
   }
 
   /** Appends rows to the stream's table. If that fails halfway, a rerun writes all and warns. */

@@ -30,10 +30,11 @@ public final class OverwriteMode {
         || SparkSession.active().conf().get(OF_SESSION, null) != null;
   }
 
-  /** As {@link #of}, for the format, which does not record that it has chosen a timestamp. */
+  /** As {@link #of}, for the format, whose earlier releases did not record a guessed timestamp. */
   static Replaced ofFormat(SfOptions options) {
     Replaced rows = of(options, isDynamicSession());
-    return options.createsTable() ? withoutRecord(rows) : rows;
+    boolean mayLackRecord = options.on(SfOption.RECORD_TYPES) ? options.createsTable() : options.mayCreateTable();
+return mayLackRecord ? withoutRecord(rows) : rows;
   }
 
   /** For a write that may have created its table earlier, without a record of its choices. */

@@ -1,5 +1,9 @@
 package org.questdbsf.spark.write;
 
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.ledger.StreamTables;
+import java.util.Optional;
 import java.io.IOException;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.streaming.StreamingQuery;
@@ -37,7 +41,8 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
   void ofAppend(StreamingQuery stream) {
     check.checkForeachBatch(stream, request.plan(), request.schema());
     checkRowIds(stream);
-    check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()));
+if (check.createsByDefault()) { requireNeverWritten(stream); }
+check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()));
   }
 
   /** After the checks of an append in {@code foreachBatch} that has created its table. */
@@ -48,7 +53,20 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
 
   private void checkColumns(StreamingQuery stream, TableDescription table, long asked) {
     memoryOf(stream).columns().check(check.servers(), table, check.plan(), asked);
-  }
+boolean byDefault = request.options().mayCreateTable() && !request.options().createsTable();
+if (byDefault && memoryOf(stream).written().add(table.name())) {
+filesOf(stream).ifPresent(files -> new StreamTables(files).add(table.name()));
+}
+}
+
+/** The first micro-batch is repeated as a whole, so it has lost no row with its table. */
+private void requireNeverWritten(StreamingQuery stream) {
+String table = check.options().get(SfOption.TABLE);
+if (!Streams.isAtBatch(stream, 0) && filesOf(stream).filter(files -> new StreamTables(files).has(table)).isPresent()) {
+throw new SfException(ErrorCode.TABLE_MISSING,
+"table '%s' does not exist, although this stream has already written to it. Restore the table, or set create_table=on to continue in an empty one.".formatted(table));
+}
+}
 
   private void checkRowIds(@Nullable StreamingQuery stream) {
     SfOptions options = check.options();
@@ -61,19 +79,22 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
     String target = check.servers() + options.target();
     if (stream != null && !memoryOf(stream).claimed().contains(target)) {
       SparkRules.checkCheckpoint(options, stream);
-      Streams.checkpoint(stream).ifPresent(checkpoint -> claim(checkpoint, stream, options));
+      filesOf(stream).ifPresent(files -> claim(files, stream, options));
       memoryOf(stream).claimed().add(target);
     }
   }
 
-  private void claim(String checkpoint, StreamingQuery stream, SfOptions options) {
-    LedgerFiles files;
-    try {
-      files = new LedgerFiles(checkpoint, Sessions.hadoop(request.table().session()));
-    } catch (IOException | RuntimeException e) { // the stream's watch warns of it
-      LOG.debug("Cannot open the checkpoint of query {}.", stream.id(), e);
-      return;
-    }
+  private Optional<LedgerFiles> filesOf(StreamingQuery stream) {
+Optional<String> checkpoint = Streams.checkpoint(stream);
+try {
+return checkpoint.isEmpty() ? Optional.empty() : Optional.of(new LedgerFiles(checkpoint.get(), Sessions.hadoop(request.table().session())));
+} catch (IOException | RuntimeException e) { // the stream's watch warns of it
+LOG.debug("Cannot open the checkpoint of query {}.", stream.id(), e);
+return Optional.empty();
+}
+}
+
+private void claim(LedgerFiles files, StreamingQuery stream, SfOptions options) {
     String table = options.text(SfOption.TABLE).orElse(null);
     new RowIdOwners(files, stream.id().toString())
         .claim(check.servers().toString(), table, options.allowed());

@@ -78,6 +78,6 @@ record GroupingRules(SfOptions options, Grouping grouping, boolean isNewTable) {
 
   /** An existing table has the old keys, and may have wrong rows from earlier runs. */
   private String inNewTable() {
-    return isNewTable ? "" : ", and write to a new table with create_table=on and a new checkpoint";
+    return isNewTable ? "" : ", and write to a new table with a new checkpoint";
   }
 }

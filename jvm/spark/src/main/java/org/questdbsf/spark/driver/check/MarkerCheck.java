@@ -34,7 +34,7 @@ final class MarkerCheck {
     boolean needsMarkers =
         table != null
             ? table.dedupKeys().isEmpty()
-            : (!isMissing || options.createsTable()) && !options.isSet(SfOption.DEDUP_KEYS);
+            : (!isMissing || options.mayCreateTable()) && !options.isSet(SfOption.DEDUP_KEYS);
     try {
       if (needsMarkers && ExactWrites.apply(options)) {
         MarkerTables.prepare(sql, host);

@@ -116,7 +116,7 @@ public final class SparkRules {
   public static void checkReplacement(SfOptions options) {
     if (options.on(SfOption.EXACTLY_ONCE) && Streams.isOnThisThread()) {
       throw OptionRules.conflict(
-          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. To create a table, append with format(\"questdb-sf\") and create_table=on. Only if you mean an overwrite, which is already idempotent, remove exactly_once."
+          "exactly_once=on applies only to an append, but this statement creates or overwrites %s. To create a table, append with format(\"questdb-sf\"). Only if you mean an overwrite, which is already idempotent, remove exactly_once."
               .formatted(options.target()));
     }
   }

@@ -1,5 +1,9 @@
 package org.questdbsf.spark.driver.check;
 
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.HiddenTime;
+import org.apache.spark.sql.Dataset;
+import java.util.function.Supplier;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +70,8 @@ public final class StartCheck {
   private static final Logger LOG = EscapingLogger.of(StartCheck.class);
 
   private final FlatSchema flat;
-  private final StructType schema;
+  private final StructType frame;
+private final StructType schema;
   private final boolean streaming;
   private final String queryId;
   @Nullable private final EnclosingBatch enclosing;
@@ -77,6 +82,10 @@ public final class StartCheck {
   @Nullable private OmittedColumns omitted;
   private RowGuards guards = RowGuards.NONE;
   private Runnable queryRules = () -> {};
+private Supplier<Optional<Dataset<?>>> rows = Optional::empty;
+@Nullable private NewTableTime newTime; // null unless the connector chooses a new table's time
+private OnMissingTable onMissing;
+private boolean isIdle; // a stream without input
   private SfOptions options;
   private SenderConfig config;
   @Nullable private TableDescription live; // the table before any creation
@@ -96,7 +105,8 @@ public final class StartCheck {
   public StartCheck(SfOptions given, StructType frame, boolean streaming, String queryId) {
     this.flat = new FlatSchema(given, frame);
     this.options = flat.options();
-    this.schema = flat.schema();
+    this.frame = frame;
+this.schema = flat.schema();
     this.streaming = streaming;
     this.queryId = queryId;
     this.enclosing = streaming ? null : MicroBatches.enclosingBatch();
@@ -123,7 +133,8 @@ public final class StartCheck {
    */
   public LaneSettings withoutServer(long number) throws InterruptedException {
     this.number = number;
-    check(SparkRules.impliedBy(options), Reach.NONE);
+isIdle = true;
+check(SparkRules.impliedBy(options), Reach.NONE);
     return settings();
   }
 
@@ -137,7 +148,7 @@ public final class StartCheck {
 
   private LaneSettings settings() {
     boolean mustStay =
-        target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail");
+        (target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail")) || (onMissing == OnMissingTable.CREATE_ONCE && target.times() != null);
     return new LaneSettings(
         options,
         config,
@@ -146,7 +157,7 @@ public final class StartCheck {
         queryId,
         number,
         senderId(),
-        mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
+        mustStay ? OnMissingTable.FAIL : onMissing, // it exists now; losing it is an error
         target.times(),
         live == null ? List.of() : List.copyOf(live.dedupKeys()),
         null,
@@ -288,6 +299,10 @@ public final class StartCheck {
     }
     boolean answers = table != null && target.server() != null && target.lookUp(table, staged);
     live = target.live();
+onMissing = onMissing(table, answers);
+if (isMissing() && onMissing.creates()) {
+defineNewTable();
+}
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
     options = SparkRules.withLinger(options, stream);
     List<String> keys = live == null ? null : live.dedupKeys();
@@ -297,48 +312,89 @@ public final class StartCheck {
     }
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
-      chooseTimestamp(table);
-    }
+      checkServerTime(table);
+}
     requireKeysForVersions();
     fitToRecord();
-    StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailure().isPresent())
-        .ifPresent(warnings::add);
+    if (newTime == null) {
+StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailure().isPresent()).ifPresent(warnings::add);
+}
     StartWarnings.ofUnits(options, plan).ifPresent(warnings::add);
     queryRules.run();
     if (table == null) {
-      SenderSettings.table(
-          options, plan, "<table_column>", onMissing()); // validates the DDL options
+      SenderSettings.table(options, plan, "<table_column>", onMissing); // validates the DDL options
       return;
     }
-    spec = SenderSettings.table(options, plan, table, onMissing());
+    spec = SenderSettings.table(options, plan, table, onMissing);
     if (answers) {
       if (reach == Reach.CREATE && !staged) {
         MarkerCheck.run(options, target.sql(), target.server(), live, isMissing());
       }
       admit(reach);
-    }
-    checkValues(reach);
+}
+if (newTime != null && target.admitted() != null) {
+newTime.record(new ServerTables(config.connectSettings()), target.admitted());
+}
+checkValues(reach);
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();
     }
   }
 
-  /** Gives a new table the rows' only timestamp column. */
-  private void chooseTimestamp(@Nullable String table) {
-    var own = new OwnTimestamps(options, plan, /* table= */ null);
-    boolean creates = isMissing() && options.createsTable();
-    if (creates && own.only().isPresent()) {
-      options = options.with(SfOption.TIMESTAMP, own.only().get());
-      plan = SchemaCheck.plan(options, schema, null);
-      return;
-    }
-    OptionRules.checkServerTime(options);
-    if ((creates || table == null) && own.rejection().isPresent()) {
-      throw own.rejection().get();
-    }
-  }
+  /**
+ * By default, a table is created only once. A stream that is past its first micro-batch has
+ * written its table, and a new one would hide the loss of those rows. The function of {@code
+ * foreachBatch} may name a new table at any time, so its caller checks a missing one.
+ */
+private OnMissingTable onMissing(@Nullable String table, boolean answers) {
+if (options.createsTable()) {
+return OnMissingTable.CREATE;
+}
+boolean mayBeNew = table == null || (answers ? isMissing() && !(streaming && resumes()) : !isIdle && !resumes());
+return options.mayCreateTable() && mayBeNew ? OnMissingTable.CREATE_ONCE : OnMissingTable.FAIL;
+}
 
-  /** Rejects a write that would invent or erase values. Comes after the table's own checks. */
+private boolean resumes() {
+EnclosingBatch batch = streaming ? MicroBatches.enclosingBatch() : enclosing;
+return batch != null && batch.number() > 0;
+}
+
+/** Within {@link #alsoCheck}: whether the table is about to be created, and no option says so. */
+public boolean createsByDefault() {
+return isMissing() && onMissing == OnMissingTable.CREATE_ONCE;
+}
+
+private void defineNewTable() {
+options = options.with(SfOption.CREATE_TABLE, "on");
+if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
+newTime = new NewTableTime(flat, frame, streaming ? null : rows.get().orElse(null), streaming);
+options = newTime.addTo(options);
+newTime.warning().ifPresent(warnings::add);
+}
+}
+
+/** Rejects rows that must not get the server's time. */
+private void checkServerTime(@Nullable String table) {
+if (isMissing() && !onMissing.creates() && options.mayCreateTable()) {
+return; // the loss of the table is the error to report
+}
+boolean isHidden = newTime != null || (live != null && HiddenTime.hides(live.designated()));
+if (streaming && !isIdle && (!isHidden || options.isSet(SfOption.UPDATE_KEYS))) {
+OptionRules.requireTimestamp(options);
+}
+OptionRules.checkServerTime(options);
+Optional<SfException> unused = new OwnTimestamps(options, plan, /* table= */ null).rejection();
+if (table == null && unused.isPresent()) {
+throw unused.get();
+}
+}
+
+/** Gives the rows of a batch write, which are read if they decide a new table's time. */
+public void rowsFrom(Supplier<Optional<Dataset<?>>> source) {
+rows = source;
+}
+
+/** Rejects a write that would invent or erase values. Comes after the table's own checks. */
   private void checkValues(Reach reach) throws InterruptedException {
     TableDescription table = live == null ? target.admitted() : live;
     if (table == null) {
@@ -355,7 +411,7 @@ public final class StartCheck {
     var rules = new ValueRules(stored, options, plan, schema);
     boolean mayReplaceAll = // a preview is not told the save mode
         reach == Reach.READ
-            ? options.on(SfOption.ALLOW_TRUNCATE)
+            ? options.isSet(SfOption.ALLOW_TRUNCATE) && options.on(SfOption.ALLOW_TRUNCATE)
             : replaced instanceof Replaced.All;
     if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
       rules.checkNewColumns();
@@ -367,8 +423,7 @@ public final class StartCheck {
       return; // the other rules depend on the save mode, or on the stream's checkpoint
     }
     if (streaming) {
-      EnclosingBatch first = MicroBatches.enclosingBatch();
-      guards = rules.checkStream(/* resumes= */ first != null && first.number() > 0);
+      guards = rules.checkStream(resumes());
       return;
     }
     omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);
@@ -464,9 +519,7 @@ public final class StartCheck {
     return options.senderId(enclosing == null ? queryId : enclosing.streamId());
   }
 
-  private OnMissingTable onMissing() {
-    return options.createsTable() ? OnMissingTable.CREATE : OnMissingTable.FAIL;
-  }
+  
 
   private void log() {
     // The state logs a stream's outage, but learns of a staged write only after its wait.
@@ -518,11 +571,11 @@ public final class StartCheck {
       }
       return;
     }
-    OnMissingTable onMissing = reach == Reach.READ ? OnMissingTable.FAIL : onMissing();
+    OnMissingTable action = reach == Reach.READ ? OnMissingTable.FAIL : onMissing;
     // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
     boolean expires = live != null && live.ttl().isPresent();
     target.admit(
-        SenderSettings.table(options, plan, spec.table(), onMissing),
+        SenderSettings.table(options, plan, spec.table(), action),
         /* backfilled= */ staged || (expires && options.commitOn().onDisk()));
   }
 

@@ -18,7 +18,8 @@ public final class StreamRehearsal {
     if (!HiddenTime.hides(options.text(SfOption.TIMESTAMP))) { // which the sink cannot plan
       new StartCheck(options, info.schema(), true, info.queryId()).rehearse();
     } else if (options.on(SfOption.EXACTLY_ONCE) || options.on(SfOption.REQUIRE_DEDUP)) {
-      OptionRules.checkStream(options.without(SfOption.TIMESTAMP)); // keys need the rows' own time
+      // Keys need the rows' own time.
+OptionRules.requireTimestamp(options.without(SfOption.TIMESTAMP));
     }
   }
 }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver.command;
 
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.spark.sql.Dataset;
@@ -63,8 +64,9 @@ public final class TablePreparation {
   private void prepare() throws InterruptedException {
     Wait wait = Wait.doubling(context.clock(), 100, 1000);
     while (true) {
-      StartCheck.Setup setup =
-          new StartCheck(options, frame.schema(), frame.isStreaming(), "prepare").createTable();
+      var check = new StartCheck(options, frame.schema(), frame.isStreaming(), "prepare");
+check.rowsFrom(() -> Optional.of(frame));
+StartCheck.Setup setup = check.createTable();
       wait.atMost(setup.outageMillis());
       if (setup.outage() != null) {
         reportOutage(setup, wait);

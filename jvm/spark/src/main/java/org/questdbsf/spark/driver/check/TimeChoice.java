@@ -1,5 +1,6 @@
-package org.questdbsf.spark.catalog;
+package org.questdbsf.spark.driver.check;
 
+import java.io.Serializable;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
@@ -20,7 +21,7 @@ import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.spark.catalog.TimeColumn.Values;
+import org.questdbsf.spark.driver.check.TimeColumn.Values;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -32,7 +33,7 @@ import org.slf4j.Logger;
  * Chooses the designated timestamp and the partition size of a table whose statement names no time.
  * A schema cannot tell whether a column has nulls, since all columns of a file are nullable, so the
  * time columns of the rows are read once before the write. A lone timestamp is instead taken on
- * {@linkplain TimeTrial trial}, and has daily partitions. An instance serves one statement.
+ * trial by the catalog, and has daily partitions. An instance serves one statement.
  *
  * <p>The choice is the first column whose values all fit. Timestamps of any kind are tried first,
  * then nanoseconds that were read as a Long, and then dates. The partitions are the finest of days,
@@ -45,7 +46,7 @@ import org.slf4j.Logger;
  * {@code on_row_error=dead_letter} it takes the only timestamp whatever its values. With {@code
  * commit_on=store}, or a type with nanoseconds, a lone timestamp is read before the write too.
  */
-final class TimeChoice {
+public final class TimeChoice {
   private static final Logger LOG = EscapingLogger.of(TimeChoice.class);
 
   /** Each partition costs files for each column, and a write in no order opens all partitions. */
@@ -59,11 +60,18 @@ final class TimeChoice {
   private static final Map<String, ChronoUnit> UNITS =
       Map.of("DAY", ChronoUnit.DAYS, "MONTH", ChronoUnit.MONTHS, "YEAR", ChronoUnit.YEARS);
 
-  private final SfOptions options;
+  /**
+ * The values that a timestamp certainly may have, in Spark's microseconds.
+ *
+ * @param options and {@code frame} make the {@link FlatSchema} in which it has this ordinal
+ */
+public record Bounds(SfOptions options, StructType frame, int ordinal, long first, long last) implements Serializable {}
+
+private final SfOptions options;
   private final TableDescription replaced;
   private final List<TimeColumn> columns;
   private final Map<TimeColumn, Values> values;
-  private final Optional<TimeTrial.Bounds> trial;
+  private final Optional<Bounds> trial;
   private final List<String> passedOver = new ArrayList<>();
 
   /**
@@ -71,10 +79,9 @@ final class TimeChoice {
    *
    * @param rows null if the table starts empty
    * @param replaced null if the table is new
-   * @param tried whether a trial of these rows has failed
-   */
-  TimeChoice(
-      FlatSchema flat,
+   * @param tried whether a trial of these rows has failed, or is impossible
+ */
+  public TimeChoice(FlatSchema flat,
       StructType frame,
       Dataset<?> rows,
       TableDescription replaced,
@@ -101,16 +108,16 @@ final class TimeChoice {
   }
 
   /** What the write must watch, if the choice rests on values that nobody has seen. */
-  Optional<TimeTrial.Bounds> trial() {
+  public Optional<Bounds> trial() {
     return trial;
   }
 
-  private TimeTrial.Bounds bounds(TimeColumn column, FlatSchema flat, StructType frame) {
+  private Bounds bounds(TimeColumn column, FlatSchema flat, StructType frame) {
     ZoneId zone =
         column.kind() == SparkType.TIMESTAMP
             ? ZoneOffset.UTC
             : ZoneId.of(options.get(SfOption.NTZ_ZONE));
-    return new TimeTrial.Bounds(
+    return new Bounds(
         options,
         frame,
         flat.schema().fieldIndex(column.name()),
@@ -149,7 +156,7 @@ final class TimeChoice {
   }
 
   /** The options with {@code timestamp} and {@code partition_by}. */
-  SfOptions options() {
+  public SfOptions options() {
     Optional<TimeColumn> chosen = keepsServerTime() ? Optional.empty() : choose();
     SfOptions all =
         options.with(SfOption.TIMESTAMP, chosen.map(TimeColumn::name).orElse(HiddenTime.COLUMN));
@@ -164,8 +171,7 @@ final class TimeChoice {
       if (columns.size() > 1) {
         throw OptionRules.missing(
             ("%s has dedup_keys or a ttl, which depend on the designated timestamp, and its"
-                    + " timestamp columns are %s. Name one with PARTITIONED BY (days(ts)) or the"
-                    + " property timestamp; see `questdb-sf manual catalog`.")
+                    + " timestamp columns are %s. Name one in the option or table property timestamp, or with PARTITIONED BY (days(ts)); see `questdb-sf manual catalog`.")
                 .formatted(options.target(), columns.stream().map(TimeColumn::name).toList()));
       }
       return Optional.of(columns.get(0));
@@ -241,7 +247,7 @@ final class TimeChoice {
   }
 
   /** Says what was chosen. */
-  void log(SfOptions chosen) {
+  public void log(SfOptions chosen) {
     warning(chosen)
         .ifPresentOrElse(
             found -> WarningLog.warn(LOG, found), () -> LOG.info("{}", describe(chosen)));

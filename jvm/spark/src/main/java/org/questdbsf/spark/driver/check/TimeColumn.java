@@ -1,4 +1,4 @@
-package org.questdbsf.spark.catalog;
+package org.questdbsf.spark.driver.check;
 
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -33,7 +33,10 @@ import org.questdbsf.spark.plan.SparkType;
  * @param source how Spark's SQL names it in the rows
  * @param latest the latest time that it can hold as a designated timestamp
  */
-record TimeColumn(StructField field, String source, Instant latest) {
+public record TimeColumn(StructField field, String source, Instant latest) {
+/** The key in the metadata of a column that was read, for its unit as a Long. */
+public static final String UNIT_METADATA = "questdb.unit";
+
   /**
    * The counts and the time range of a column's values.
    *
@@ -70,19 +73,21 @@ record TimeColumn(StructField field, String source, Instant latest) {
 
   private static boolean countsNanos(StructField field) {
     return SparkType.of(field.dataType()) == SparkType.LONG
-        && field.metadata().contains(Insertion.UNIT_METADATA)
-        && field.metadata().getString(Insertion.UNIT_METADATA).equals("ns");
+        && field.metadata().contains(UNIT_METADATA)
+        && field.metadata().getString(UNIT_METADATA).equals("ns");
   }
 
   private static String source(StructType frame, String path) {
     return List.of(frame.fieldNames()).contains(path)
-        ? TableProperties.quoted(path)
+        ? quoted(path)
         : Stream.of(path.split("\\."))
-            .map(TableProperties::quoted)
+            .map(TimeColumn::quoted)
             .collect(Collectors.joining("."));
   }
 
-  String name() {
+  private static String quoted(String name) { return "`" + name.replace("`", "``") + "`"; }
+
+String name() {
     return field.name();
   }
 
