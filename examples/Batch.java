@@ -22,7 +22,6 @@ public final class Batch {
           .option("addr", ADDR)
           .option("table", "java_rides")
           .option("timestamp", "ts")
-          .option("create_table", "on")
           .option("dedup_keys", "ts,id")
           .mode("append")
           .save(); // returns when the server has acknowledged all rows, or throws

@@ -37,7 +37,6 @@ def backfill(killed_in=None):
             .option("addr", addr)
             .option("table", "backfill")
             .option("timestamp", "ts")
-            .option("create_table", "on")
             .option("dedup_keys", "ts,trip")  # a day that is written again changes nothing
             .mode("append")
             .save()

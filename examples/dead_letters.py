@@ -23,7 +23,6 @@ options = SinkOptions(
     table="requests",
     timestamp="ts",
     column_types="client IPV4",
-    create_table=True,
     dedup_keys=["ts", "id"],  # a replay that is repeated changes nothing
     on_row_error="dead_letter",
     dead_letter_dir=tempfile.mkdtemp(),

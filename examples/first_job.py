@@ -15,7 +15,7 @@ SCHEMA = "at TIMESTAMP NOT NULL, city STRING, fare DOUBLE"
 MINUTES = """SELECT at, city, first_not_null(fare) AS open, max(fare) AS high,
     min(fare) AS low, last_not_null(fare) AS close, count() AS rides FROM rides SAMPLE BY 1m"""
 VIEWS = {"ride_minutes": MINUTES}
-TABLE = {"table": "rides", "create_table": "on", "timestamp": "at", "symbols": "city"}
+TABLE = {"table": "rides", "timestamp": "at", "symbols": "city"}
 JSON = {"json_column": "value", "json_schema": SCHEMA, "on_row_error": "dead_letter"}
 READER = {"maxOffsetsPerTrigger": 1_000_000, "maxFilesPerTrigger": 10}
 

@@ -12,7 +12,6 @@ addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
 options = {
     "addr": addr,
     "timestamp": "timestamp",
-    "create_table": "on",
     "reconnect_max_duration_millis": "0",  # or a write gives up after five minutes of outage
 }
 

@@ -43,7 +43,6 @@ writer = (
     .option("json_schema", "at TIMESTAMP NOT NULL, city STRING, fare DOUBLE")
     .option("timestamp", "at")
     .option("symbols", "city,topic")
-    .option("create_table", "on")
     # These four identify a message, so one that is sent again replaces its own row.
     .option("dedup_keys", "at,topic,partition,offset")
     .option("on_row_error", "dead_letter")

@@ -95,7 +95,6 @@ if repeated := trades.groupBy(keys).count().where("count > 1").take(3):
     .option("column_names", "clean")  # Price (USD) becomes Price_USD
     .option("timestamp", "Time")
     .option("symbols", "Pair")
-    .option("create_table", "on")
     .option("dedup_keys", ",".join(keys))  # loading the file again changes nothing
     .mode("append")
     .save()

@@ -28,7 +28,6 @@ if skipped := spark.read.parquet(folder, recursiveFileLookup=True).count() - sal
     .option("addr", os.environ.get("QUESTDB_ADDR", "localhost:9000"))
     .option("table", "parquet_sales")
     .option("timestamp", "sold")
-    .option("create_table", "on")
     .option("partition_by", "MONTH")
     .option("dedup_keys", "sold,sale")  # loading the folder again changes nothing
     .mode("append")

@@ -26,7 +26,6 @@ query = (
     .option("addr", addr)
     .option("table_column", "machine")  # instead of `table`; it is not itself written
     .option("timestamp", "timestamp")
-    .option("create_table", "on")
     .option("dedup_keys", "timestamp,number")
     .option("checkpointLocation", tempfile.mkdtemp())
     .trigger(availableNow=True)  # stops when caught up; omit to keep running

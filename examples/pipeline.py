@@ -12,7 +12,6 @@ dp.create_sink(
         "addr": os.environ.get("QUESTDB_ADDR", "localhost:9000"),
         "table": "pipeline_machines",
         "timestamp": "timestamp",
-        "create_table": "on",
         "dedup_keys": "timestamp,value",
     },
 )

@@ -19,7 +19,6 @@ val query = {
     .option("addr", addr)
     .option("table", "scala_readings")
     .option("timestamp", "timestamp")
-    .option("create_table", "on")
     .option("dedup_keys", "timestamp,value")
     .option("commit_on", "store") // a batch ends when its rows are on disk, whether QuestDB is up or not
     .option("sf_dir", sys.env.getOrElse("SF_DIR", "/var/lib/questdb-sf"))

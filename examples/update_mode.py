@@ -37,7 +37,6 @@ for batch in (1, 2, 3):  # the checkpoint makes one query of the three runs
         .option("table", "ride_counts")
         .option("timestamp", "ts")
         .option("symbols", "city")
-        .option("create_table", "on")
         .option("dedup_keys", "ts,city")  # the table's keys, same as the grouping
         .option("update_keys", "ts,city")  # confirms that rows are replaced
         .option("checkpointLocation", checkpoint)

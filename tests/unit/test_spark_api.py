@@ -206,8 +206,6 @@ REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
         {**BASE, "server_timestamp": "on"},
         {**BASE, "port": "1"},
         {"host": "h:1", "port": "1", "table": "t"},
-        {**BASE, "ttl": "1 DAY"},
-        {**BASE, "partition_by": "DAY"},
         {**BASE, "target_id": "x"},
         {**BASE, "sf_durability": "flush"},
     ],

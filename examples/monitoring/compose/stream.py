@@ -13,7 +13,6 @@ query = (
     .option("initial_connect", "wait")  # a stopped container has no DNS name
     .option("table", "readings")
     .option("timestamp", "timestamp")
-    .option("create_table", "on")
     .option("dedup_keys", "timestamp,value")
     .option("commit_on", "store")
     .option("sf_dir", str(Path("slots").resolve()))

@@ -39,7 +39,7 @@ def by_spark(
     frame = session().createDataFrame([(*columns.values(), START)], [*columns, "micros"])
     frame = frame.selectExpr(*columns, "timestamp_micros(micros) AS ts")
     with pytest.raises(Exception) as told:
-        save(frame, server, table)
+        save(frame, server, table, create_table="off")
     error = failure(told.value)
     assert error is not None, told.value
     return error

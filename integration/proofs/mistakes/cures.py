@@ -49,7 +49,7 @@ STORED_MAP = {"v": [f'{{"a, b":{number}}}' for number in IDS]}
 SECONDS = [time[:20] + "000000Z" for time in TIMES]
 
 LOCAL_DAY = ("2023-12-31T18:30", "2024-01-01T18:30")
-DYNAMIC = {"allow_truncate": "on", "partition_overwrite_mode": "dynamic"}
+DYNAMIC = {"partition_overwrite_mode": "dynamic"}
 
 SET = sets(r"[Ss]et (\w+)=(\w+)")
 NOT_ONCE = removes(r"[Rr]emove (exactly_once)")
@@ -98,12 +98,12 @@ def names_its_rows(job: Job) -> None:
     job.options["replaceWhere"] = "id IN (0, 1, 2, 3) AND to_date(ts) = '2024-01-01'"
 
 
-def one_ticker(context: str, code: str) -> Cure:
+def one_ticker(context: str) -> Cure:
     words = r"also delete the rows with other values of id\. .* set replaceWhere to a condition"
     return Cure(
         f"some tickers with partitionBy in {context}",
         context,
-        code,
+        MISMATCH,
         [no_statement, reading(words, names_its_rows)],
         DYNAMIC,
         table=[],
@@ -290,22 +290,6 @@ _KEYS = (
         mode="update",
     ),
     Cure(
-        "keys without create_table: a new table",
-        FORMAT,
-        CONFLICT,
-        [gives_key()],
-        {"create_table": None},
-    ),
-    Cure(
-        "keys without create_table: an old table",
-        FORMAT,
-        CONFLICT,
-        [gives_key(), removes(r"(\w+) has no effect.*remove it only when")],
-        {"dedup_keys": "id"},
-        table=[],
-        keyed=False,
-    ),
-    Cure(
         "require_dedup",
         ALL,
         MISMATCH,
@@ -452,7 +436,7 @@ _MODES = (
         "batch foreachBatch",
         UNSUPPORTED,
         [SET],
-        {"partition_overwrite_mode": "dynamic"},
+        DYNAMIC | {"allow_truncate": "off"},
         table=[],
         keyed=False,
         mode="overwrite",
@@ -660,21 +644,19 @@ _VALUES = (
 )
 
 _DECISIONS = (
-    one_ticker("batch", CONFLICT),
-    one_ticker("saveAsTable", UNSUPPORTED),
+    one_ticker("batch"),
+    one_ticker("saveAsTable"),
     Cure(
         "timestamps as numbers in a new table",
         "batch",
-        "TABLE_MISSING",
+        MISSING,
         [
             no_statement,
-            sets(r"(create_table)=(on)"),
             sets(r"name it in (\w+)", "ts"),
             sets(r"unit of numbers in (\w+)", "us"),
         ],
-        {"timestamp": None, "create_table": None},
+        {"timestamp": None},
         {"ts": MICROS},
-        keyed=False,
         repeats=False,
     ),
     Cure(

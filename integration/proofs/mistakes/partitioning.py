@@ -83,57 +83,22 @@ def _utc_days(scene: Scene) -> str:
     return str(caught.value)
 
 
-def _other_column(mode: str, by_catalog: bool, *totals: int) -> Callable[[Scene], str]:
-    def story(scene: Scene) -> str:
-        def load(*columns: str) -> None:
-            writer = scene.rows(1, 2).write.mode(mode).option("timestamp", "ts")
-            if columns:
-                writer.partitionBy(*columns)
-            if by_catalog:
-                writer.saveAsTable(scene.name)
-            else:
-                options = {"addr": scene.server.addr, "allow_truncate": "on"}
-                writer.format("questdb-sf").save(scene.table, **options)
-
-        if by_catalog and mode == "append":
-            scene.sql("DROP TABLE {}")  # Spark itself rejects it for a table that exists
-        with pytest.raises(Exception, match=r"remove the clause .* whole days") as caught:
-            load("id")
-        message = str(caught.value)
-        assert "replaceWhere" not in message, message
-        load()
-        load()
-        scene.assert_days(*totals)
-        return message
-
-    return story
-
-
-def _one_partition_at_a_time(scene: Scene) -> str:
+def _one_ticker_at_a_time(scene: Scene) -> str:
     spark = _session(scene)
     scene.sql("DROP TABLE {}")
-    with pytest.raises(Exception, match=r"declare a column of days as DATE") as caught:
-        spark.sql(f"CREATE TABLE {scene.name} (v BIGINT) PARTITIONED BY (ts INT)")
-    spark.sql(f"CREATE TABLE {scene.name} (v BIGINT) PARTITIONED BY (ts DATE)")
-    spark.sql(f"CREATE TABLE {scene.name}_shops (v BIGINT, shop INT, ts TIMESTAMP)")
-    for day in (1, 2, 2):
-        spark.sql(f"INSERT OVERWRITE {scene.name} PARTITION (ts = '2026-01-0{day}') SELECT {day}L")
-        row = f"SELECT {day}L, {day}, TIMESTAMP '2026-01-01 12:00:00Z'"
-        spark.sql(f"INSERT INTO {scene.name}_shops REPLACE WHERE shop = {day} {row}")
-    scene.assert_days(1, 2)
-    assert sorted(row.v for row in spark.table(f"{scene.name}_shops").collect()) == [1, 2]
-    return str(caught.value)
+    spark.sql(f"CREATE TABLE {scene.name} (v BIGINT) PARTITIONED BY (k INT, ts DATE)")
 
+    def load(key: int, day: int) -> None:
+        rows = f"SELECT {key}L, DATE '2026-01-0{day}'"
+        spark.sql(f"INSERT OVERWRITE {scene.name} PARTITION (k = {key}, ts) {rows}")
 
-def _append_by_date(scene: Scene) -> str:
-    scene.sql("DROP TABLE {}")
-    rows = scene.rows(1, 2).selectExpr("to_date(ts) ts", "v")
-    rows.write.partitionBy("ts").mode("append").saveAsTable(scene.name)
-    with pytest.raises(Exception, match="remove partitionBy") as caught:
-        rows.write.partitionBy("ts").mode("append").saveAsTable(scene.name)
-    for _ in range(2):
-        rows.write.mode("append").saveAsTable(scene.name)
-    scene.assert_days(6, 6)
+    load(1, 1)
+    with pytest.raises(Exception, match="unlike Hive") as caught:
+        load(1, 2)
+    spark.sql(str(caught.value).rpartition(" run: ")[2])
+    for key in (1, 2, 2):
+        load(key, 2)
+    scene.assert_days(1, 3)
     return str(caught.value)
 
 
@@ -141,10 +106,5 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "Hive's daily overwrite": _daily_overwrite,
     "a dynamic overwrite by a guessed column": _guessed_column,
     "a dynamic overwrite of UTC days": _utc_days,
-    "Hive's overwrite of one partition": _one_partition_at_a_time,
-    "partitionBy in a second append": _append_by_date,
-    "partitionBy in a full overwrite": _other_column("overwrite", True, 2, 2),
-    "partitionBy in a first append": _other_column("append", True, 4, 4),
-    "partitionBy in the format's overwrite": _other_column("overwrite", False, 2, 2),
-    "partitionBy in the format's append": _other_column("append", False, 6, 6, 2, 2, 2, 2),
+    "Hive's overwrite of one ticker": _one_ticker_at_a_time,
 }

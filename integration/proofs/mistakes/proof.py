@@ -127,7 +127,7 @@ MISTAKES: tuple[Mistake, ...] = (
         "CONFIG_INVALID_VALUE",
         lambda b: b.save(table="new", create_table="on", dedup_keys="ciity"),
     ),
-    ("keys without create_table", "CONFIG_CONFLICT", lambda b: b.save(dedup_keys="ts,city")),
+    ("keys that the table lacks", "TABLE_MISMATCH", lambda b: b.save(dedup_keys="ts,city")),
     ("a number as symbol", "TYPE_UNSUPPORTED", lambda b: b.save(symbols="fare")),
     (
         "bytes for a DOUBLE column",
@@ -150,7 +150,7 @@ MISTAKES: tuple[Mistake, ...] = (
         "VALUE_INVALID",
         lambda b: b.save(b.rows("timestamp'0202-01-01 00:00:00' AS ts")),
     ),
-    ("a stream without timestamp", "CONFIG_MISSING", lambda b: b.stream(timestamp=None)),
+    ("a stream without timestamp", "CONFIG_MISSING", lambda b: b.stream(timestamp=None, exactly_once="on")),
     (
         "a batch without timestamp",
         "TABLE_MISMATCH",
@@ -159,8 +159,8 @@ MISTAKES: tuple[Mistake, ...] = (
     ("a dot in a column", "NAME_INVALID", lambda b: b.save(b.rows("id AS `fa.re`"))),
     ("a slash in a table", "NAME_INVALID", lambda b: b.save(table="a/b")),
     ("columns city and City", "NAME_INVALID", lambda b: b.save(b.rows("'x' AS City"))),
-    ("a table that is not there", "TABLE_MISSING", lambda b: b.save(table="nosuch")),
-    ("the same on a stream", "TABLE_MISSING", lambda b: b.stream(table="nosuch")),
+    ("a table that is not there", "TABLE_MISSING", lambda b: b.save(table="nosuch", create_table="off")),
+    ("the same on a stream", "TABLE_MISSING", lambda b: b.stream(table="nosuch", create_table="off")),
     # Servers
     ("a misspelt host", "CONNECT_FAILED", lambda b: b.save(addr="no-such-host.invalid:9000")),
     ("a web server", "CONNECT_FAILED", lambda b: b.save(addr=b.page)),

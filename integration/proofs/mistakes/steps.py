@@ -70,14 +70,14 @@ def no_statement(_: Job, message: str) -> None:
 def gives_key(key: str = "id") -> Step:
     """Follows the advice for a new table or that for an existing one, whichever applies by now."""
 
-    def give(job: Job, option: str, switch: str, on: str, statement: str) -> None:
+    def give(job: Job, option: str, statement: str) -> None:
         if job.server.sql(f"SELECT 1 FROM tables() WHERE table_name = '{job.table}'"):
             quoted = ", ".join(f'"{name}"' for name in ("ts", *key.split(",")))
             job.sql(statement.replace("…", quoted))
         else:
-            job.options |= {option: key, switch: on}
+            job.options |= {option: key}
 
-    return reading(r"key from (\w+) with (\w+)=(\w+), and an existing one from (ALTER .*?\))", give)
+    return reading(r"key from (\w+), and an existing one from (ALTER .*?\))", give)
 
 
 def replays_after(cure: Step) -> Step:

@@ -20,6 +20,8 @@ from tests.harness.server import REPOSITORY
 EXCEPTIONS: dict[str, str] = {
     "sink save_view_history: removed": "remove the option `save_view_history`",
     "sink atomic: lacks default=off": "with its duplicates, set `atomic=off`",
+    "sink create_table: lacks default=off": "set `create_table=off`",
+    "sink allow_truncate: lacks default=off": "set `allow_truncate=off`",
 }
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 

@@ -184,7 +184,7 @@ def test_a_refused_login_rests_and_counts_until_the_next_write(
 def test_a_failed_stream_raises_with_its_cause(
     spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:
-    options = {"addr": server.addr, "table": "absent", "timestamp": "ts"}
+    options = {"addr": server.addr, "table": "absent", "timestamp": "ts", "create_table": "off"}
     query = write_stream(feed(tmp_path / "in", 1).stream(spark), tmp_path / "checkpoint", options)
     with pytest.raises(DeliveryError, match=r"health is failed since .*TABLE_MISSING"):
         await_visible(query)

@@ -113,7 +113,7 @@ def test_a_retry_loop_that_quotes_the_error_keeps_its_code(spark, server, table,
     def write(rows, _):
         writer = rows.selectExpr("now() AS ts", "id").write.format("questdb-sf").mode("append")
         try:
-            writer.save(addr=server.addr, table=table, timestamp="ts")
+            writer.save(addr=server.addr, table=table, timestamp="ts", create_table="off")
         except Exception as error:
             raise RuntimeError(f"gave up: {quote(error)}") from error
 

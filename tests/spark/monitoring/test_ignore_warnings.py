@@ -26,8 +26,9 @@ def codes(spark, spark_log):
 
 
 def test_a_write_hides_only_what_it_lists(spark, server, table, codes):
+    server.sql(f"CREATE TABLE {table} (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     writer = spark.range(3).write.format("questdb-sf").mode("append")
-    writer.options(addr=server.addr, table=table, create_table="on", path="a/folder")
+    writer.options(addr=server.addr, table=table, path="a/folder")
     events = []
     with on_event(spark, events.append):
         writer.save(ignore_warnings=["server_timestamp_used", "OPTION_IGNORED", LAST])

@@ -45,7 +45,7 @@ WRONG_QUERIES: dict[str, tuple[dict[str, str | None], list[str], str, list[str]]
         "CONFIG_CONFLICT",
         ["token", "username"],
     ),
-    "no timestamp": ({"timestamp": None}, [], "CONFIG_MISSING", ["server_timestamp=on"]),
+    "no timestamp": ({"timestamp": None, "create_table": "off"}, [], "CONFIG_MISSING", ["server_timestamp=on"]),
     "a missing column": ({"symbols": "nam"}, [], "CONFIG_INVALID_VALUE", ["'nam'", "'name'"]),
     "a missing timestamp": ({"timestamp": "time"}, [], "CONFIG_INVALID_VALUE", ["'time'"]),
     "float as timestamp": (
@@ -61,7 +61,7 @@ WRONG_QUERIES: dict[str, tuple[dict[str, str | None], list[str], str, list[str]]
         "NAME_INVALID",
         ["ü" * 64, "128", "127"],
     ),
-    "a missing table": ({"create_table": None}, [], "TABLE_MISSING", ["create_table=on"]),
+    "a missing table": ({"create_table": "off"}, [], "TABLE_MISSING", ["create_table=on"]),
     "an unknown type": (
         {"column_types": "name UUIDD"},
         [],
@@ -140,7 +140,7 @@ def test_output_modes(
 
 @pytest.mark.spark
 def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """mode("overwrite") requires allow_truncate and replaces the rows. Columns keep the DataFrame's order."""
+    """mode("overwrite") replaces the rows unless allow_truncate=off. Columns keep the DataFrame's order."""
     options = base(server, "replaced")
 
     def write(first: int, mode: str, **more: str | None) -> None:
@@ -156,18 +156,17 @@ def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
         "ts",
         "name",
     ]
-    on = {"allow_truncate": "on"}
     slots = {"commit_on": "ack", "sf_dir": str(tmp_path), "sender_id": "replaced"}
     many = {"table": None, "table_column": "name"}
     for more, words in (
-        ({}, "allow_truncate=on"),
-        ({**on, **slots}, "sf_dir"),
-        ({**on, **many}, "table_column"),
+        ({"allow_truncate": "off"}, "allow_truncate=on"),
+        (slots, "sf_dir"),
+        (many, "table_column"),
     ):
         with pytest.raises(Exception, match=words):
             write(10, "overwrite", **more)
     server.assert_rows("replaced", "id", [[0], [1], [2]])
-    write(20, "overwrite", allow_truncate="on")
+    write(20, "overwrite")
     server.assert_rows("replaced", "id", [[20], [21], [22]])
 
 
@@ -178,7 +177,7 @@ def test_other_save_modes_get_one_sentence(
     spark: Any, server: ServerProcess, name: str, mode: str | None
 ) -> None:
     frame = spark.range(3).selectExpr("id", "timestamp_micros(id) AS ts")
-    with pytest.raises(Exception, match="allow_truncate=on") as caught:
+    with pytest.raises(Exception, match="to replace all rows") as caught:
         frame.write.format(name).mode(mode).options(**base(server, "other_modes")).save()
     (line,) = str(caught.value).splitlines()
     assert line.startswith(f'SPARK_UNSUPPORTED: mode("{mode or "errorifexists"}")')

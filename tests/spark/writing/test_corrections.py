@@ -6,7 +6,7 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from pyspark.errors import AnalysisException, IllegalArgumentException, PySparkException
+from pyspark.errors import AnalysisException, PySparkException
 from pyspark.sql.functions import expr
 
 from questdb_sf.errors import ConfigError
@@ -62,13 +62,9 @@ def catalog(spark, server, table):
 
 
 OURS = {"addr": "{}", "table": "t"}
-APPEND = OURS | {"mode": "append"}
 FIRST_WRITES = {
     "no mode": (UNSUPPORTED, OURS),
-    "no table yet": ("TABLE_MISSING", APPEND),
     "no options": ("CONFIG_MISSING", {}),
-    "overwrite": (UNSUPPORTED, OURS | {"mode": "overwrite"}),
-    "partitionBy": (CONFLICT, APPEND | {"partitionBy": "ts"}),
     "JDBC": (
         UNKNOWN,
         {
@@ -117,7 +113,7 @@ def test_a_first_write_takes_one_correction(df, server, case):
     code, options = FIRST_WRITES[case]
     given = {key: value.format(server.addr) for key, value in options.items()}
     error = refusal(df.write.format("questdb-sf").save, **given)
-    assert_refused(error, code, "create_table=on", "timestamp")
+    assert_refused(error, code, "timestamp")
     assert server.sql("SELECT table_name FROM tables()") == []
     run_shown(error, df=df, addr=server.addr, table="t")
     server.assert_rows("t", "id", IDS)
@@ -129,8 +125,6 @@ def test_sparks_own_refusals_keep_their_types(spark, df, server, old_rows):
     writer = df.write.format("questdb-sf").options(addr=server.addr, table="t")
     with pytest.raises(AnalysisException, match=r'"t"\)\.save\(\)$'):
         writer.save()
-    with pytest.raises(IllegalArgumentException, match="partition_by"):
-        writer.save(mode="append", partitionBy="ts")
     spark.sql(f"CREATE TEMP VIEW reads USING questdb OPTIONS (addr '{server.addr}', table 't')")
     with pytest.raises(AnalysisException, match=r"INSERT INTO questdb\.TABLE"):
         spark.sql("INSERT INTO reads VALUES (1, now())")
@@ -187,27 +181,18 @@ def fresh(spark, monkeypatch):
     spark._jvm.SparkSession.setActiveSession(spark._jsparkSession)
 
 
-def test_replace_where_keeps_the_other_rows(fresh, server, old_rows):
-    rows = fresh.range(0, 3, 1, 1).selectExpr("id", "timestamp_seconds(id) AS ts")
-    writer = rows.write.format("questdb-sf").mode("overwrite")
-    error = refusal(writer.save, addr=server.addr, table="t", replaceWhere="ts < '1970-01-15'")
-    run_shown(error, df=rows, spark=fresh)
-    server.assert_rows("t", "id", [*IDS, [9]])
-
-
 def test_replace_where_stays_in_the_catalogs_statement(df, server, old_rows, catalog):
     save = df.write.mode("overwrite").option("replaceWhere", "ts < '1970-01-15'").saveAsTable
     run_shown(refusal(save, f"{catalog}.t", autoEvolve=True), df=df)
     server.assert_rows("t", "id", [*IDS, [9]])
 
 
-@pytest.mark.parametrize("way", ["shortest", "no checkpoint", "transactional", "toTable"])
+@pytest.mark.parametrize("way", ["no checkpoint", "transactional", "toTable"])
 def test_a_first_stream(spark, server, catalog, tmp_path, way):
     rows = feed(tmp_path / "feed", 1, 3).stream(spark)
     writer = rows.writeStream.format("questdb-sf").trigger(availableNow=True)
     writer.options(addr=server.addr, checkpointLocation=str(tmp_path / "checkpoint"))
     start = {
-        "shortest": lambda: writer.start(table="t"),
         "no checkpoint": lambda: rows.writeStream.start("t", "questdb-sf", addr=server.addr),
         "transactional": lambda: writer.start(topic="t", **{"transactional.id": "a"}),
         "toTable": lambda: writer.toTable(f"{catalog}.t", autoEvolve=True),
@@ -316,7 +301,7 @@ def test_a_table_without_the_catalogs_name(configured, server):
         pytest.skip("Spark has the source check a new table from 4.0 on")
     rows = rows_in(configured)
     error = refusal(rows.write.saveAsTable, "t", "questdb-sf", "append", "id", addr=server.addr)
-    assert_refused(error, UNSUPPORTED, "remove partitionBy", "remove addr")
+    assert_refused(error, UNSUPPORTED, "remove addr")
     run_shown(error, df=rows, table="t")
     server.assert_rows("t", "id", IDS)
     error = refusal(rows.writeTo("t").using("questdb-sf").createOrReplace)

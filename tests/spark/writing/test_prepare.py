@@ -58,7 +58,7 @@ def test_it_gives_the_writes_table_and_creates_views_once(spark, server, table):
     assert server.count(table) == 0
 
     for code, more, wrong in (
-        ("TABLE_MISSING", {"table": f"{table}_no"}, {}),
+        ("TABLE_MISSING", {"table": f"{table}_no", "create_table": "off"}, {}),
         ("TABLE_MISMATCH", {"table": table}, {own: views[days]}),
         ("VIEW_HISTORY_LOST", {"table": table}, {f"{table}_no": views[days].replace("1d", "99y")}),
         ("QUERY_FAILED", {"table": table}, {f"{table}_no": f"SELECT nothing FROM {table}"}),

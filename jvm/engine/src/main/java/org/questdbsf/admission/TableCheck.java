@@ -1,13 +1,12 @@
 package org.questdbsf.admission;
 
-import org.questdbsf.qwp.Names;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -32,6 +31,7 @@ import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.Wait;
@@ -75,11 +75,11 @@ public final class TableCheck implements AdmissionCheck {
   private final LongSupplier runBegan;
   private final KnownTables known;
   private final Schedule schedule;
-  
-/** The folded names of the tables that this run has seen, and so may not create again. */
-private volatile Set<String> existed = ConcurrentHashMap.newKeySet();
 
-private volatile Endpoint admitted;
+  /** The folded names of the tables that this run has seen, and so may not create again. */
+  private volatile Set<String> existed = ConcurrentHashMap.newKeySet();
+
+  private volatile Endpoint admitted;
   private volatile long run;
   private volatile Wait awaited;
   private volatile Told told;
@@ -135,8 +135,8 @@ private volatile Endpoint admitted;
       return false;
     }
     run = number;
-existed = ConcurrentHashMap.newKeySet();
-known.clear(runBegan.getAsLong());
+    existed = ConcurrentHashMap.newKeySet();
+    known.clear(runBegan.getAsLong());
     return true;
   }
 
@@ -241,7 +241,7 @@ known.clear(runBegan.getAsLong());
     }
     TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
     once.begin(run);
-once.existed = existed;
+    once.existed = existed;
     try {
       once.require(spec);
       once.admit(endpoint);
@@ -442,10 +442,15 @@ once.existed = existed;
       throws AdmissionDenied, InterruptedException {
     boolean created = seen.table() == null;
     boolean once = spec.onMissing() == OnMissingTable.CREATE_ONCE;
-boolean mustStay = spec.onMissing() == OnMissingTable.FAIL || once && existed.contains(Names.fold(spec.table()));
-own.unrecorded |= created && !mustStay;
-TableDescription table = created ? TableDdl.create(sql, endpoint, spec, !mustStay) : seen.table();
-if (once) { existed.add(Names.fold(spec.table())); }
+    boolean mustStay =
+        spec.onMissing() == OnMissingTable.FAIL
+            || once && existed.contains(Names.fold(spec.table()));
+    own.unrecorded |= created && !mustStay;
+    TableDescription table =
+        created ? TableDdl.create(sql, endpoint, spec, !mustStay) : seen.table();
+    if (once) {
+      existed.add(Names.fold(spec.table()));
+    }
     boolean byServer =
         replaced != null
             && mayBeAutoCreated(table)

@@ -14,7 +14,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
-import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
@@ -53,19 +52,20 @@ final class TableDdl {
   private TableDdl() {}
 
   /**
- * Creates a missing table. Returns it, whether this call or a concurrent client created it.
- *
- * @param mayCreate false to fail instead
- */
-static TableDescription create(SqlOverHttp sql, Endpoint endpoint, TableSpec spec, boolean mayCreate)
-throws AdmissionDenied, InterruptedException {
-String table = spec.table();
-if (!mayCreate) {
-String problem =
-"does not exist; create it, or set create_table=on (on_missing_table=create)";
-throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
-}
-NewTableCheck.verify(endpoint, spec);
+   * Creates a missing table. Returns it, whether this call or a concurrent client created it.
+   *
+   * @param mayCreate false to fail instead
+   */
+  static TableDescription create(
+      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, boolean mayCreate)
+      throws AdmissionDenied, InterruptedException {
+    String table = spec.table();
+    if (!mayCreate) {
+      String problem =
+          "does not exist; create it, or set create_table=on (on_missing_table=create)";
+      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
+    }
+    NewTableCheck.verify(endpoint, spec);
     String ddl = Sql.abbreviate(spec.createDdl());
     SqlFailure refused = null;
     try {

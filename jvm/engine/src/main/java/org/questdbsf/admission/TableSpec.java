@@ -132,18 +132,20 @@ public record TableSpec(
     FAIL,
     /** The table is created with the requested DDL. */
     CREATE,
-/** As {@link #CREATE} until the run has seen the table, and as {@link #FAIL} from then on. */
-CREATE_ONCE,
-/**
- * The server creates the table from the first rows. Plain senders use this; the sink does not.
+    /** As {@link #CREATE} until the run has seen the table, and as {@link #FAIL} from then on. */
+    CREATE_ONCE,
+    /**
+     * The server creates the table from the first rows. Plain senders use this; the sink does not.
      */
     BY_SERVER;
 
-/** Whether the connector may create the table. */
-public boolean creates() { return this == CREATE || this == CREATE_ONCE; }
-}
+    /** Whether the connector may create the table. */
+    public boolean creates() {
+      return this == CREATE || this == CREATE_ONCE;
+    }
+  }
 
-public TableSpec {
+  public TableSpec {
     Objects.requireNonNull(table, "table");
     Objects.requireNonNull(onMissing, "onMissing");
     columns = List.copyOf(columns);
@@ -372,8 +374,7 @@ public TableSpec {
      */
     public TableSpec build() {
       List<String> keys = withDesignated(dedupKeys);
-      String ddl =
-          onMissing.creates() ? TableDdl.statement(this, keys, false) : null;
+      String ddl = onMissing.creates() ? TableDdl.statement(this, keys, false) : null;
       return new TableSpec(
           table,
           columns,

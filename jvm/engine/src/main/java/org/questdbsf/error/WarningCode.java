@@ -109,7 +109,7 @@ public enum WarningCode {
           + " `server_timestamp=on`."),
   TIMESTAMP_CHOSEN(
       Kind.RISK,
-      "The catalog chose the designated timestamp of a table among several columns.",
+      "The connector chose the designated timestamp of a table among several columns.",
       "Confirm the column with the option or table property `timestamp`. Another column needs a new"
           + " table."),
   TIMESTAMP_UNIT_GUESSED(

@@ -59,7 +59,10 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
           return inherit(
               id,
               RecordedEntry.all(ask(RecordedEntries.question(List.of(id)))).stream()
-                  .filter(entry -> !RecordedEntry.applying(table, List.of(entry)).isEmpty())
+                  .filter(
+                      entry ->
+                          entry.column().equals(RecordedPartitioning.KEY)
+                              || !RecordedEntry.applying(table, List.of(entry)).isEmpty())
                   .toList());
         }
       }

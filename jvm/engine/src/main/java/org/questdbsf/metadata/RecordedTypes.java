@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -361,7 +362,9 @@ public final class RecordedTypes {
   private static void move(RecordedEntries entries, TableDescription table, String from, String to)
       throws SqlFailure, InterruptedException {
     Map<String, RecordedEntry> rows = new LinkedHashMap<>();
-    for (RecordedEntry old : named(entries, table, List.of(from, to))) {
+    List<RecordedEntry> all = recent(entries, table);
+    RecordedPartitioning.renamed(all, from, to).ifPresent(row -> rows.put(row.column(), row));
+    for (RecordedEntry old : named(all, List.of(from, to))) {
       rows.putIfAbsent(old.column(), old.forgotten());
       if (old.column().equals(Names.fold(from)) && old.type().fault() == null) {
         rows.put(Names.fold(to), new RecordedEntry(to, old.columnType(), old.type()));
@@ -386,7 +389,7 @@ public final class RecordedTypes {
                 + " schema(...) or column_types")
             .formatted(columns, table.name(), TABLE),
         entries -> {
-          List<RecordedEntry> old = named(entries, table, columns);
+          List<RecordedEntry> old = named(recent(entries, table), columns);
           entries.put(table, old.stream().map(RecordedEntry::forgotten).toList());
         });
   }
@@ -400,8 +403,13 @@ public final class RecordedTypes {
         entries -> entries.remove(dropped));
   }
 
-  /** Gives a table the entries of another, whose columns it has and whose name it will take. */
+  /**
+   * Gives a table the entries of another, whose columns it has and whose name it will take.
+   *
+   * @throws SfException if the {@link RecordedPartitioning} would be lost
+   */
   public static void copy(ServerTables server, TableDescription from, String to) {
+    AtomicBoolean losesPartitioning = new AtomicBoolean();
     change(
         server,
         notRecorded(from.name(), List.of()),
@@ -409,10 +417,19 @@ public final class RecordedTypes {
           // An entry in doubt is left out, because a copy would settle the doubt.
           List<RecordedEntry> rows =
               recent(entries, from).stream().filter(row -> row.type().fault() == null).toList();
+          losesPartitioning.set(
+              rows.stream().anyMatch(row -> row.column().equals(RecordedPartitioning.KEY)));
           if (!rows.isEmpty()) {
             entries.put(describe(entries, to), from.name(), rows, true);
           }
+          losesPartitioning.set(false);
         });
+    if (losesPartitioning.get()) {
+      throw new SfException(
+          ErrorCode.QUERY_FAILED,
+          "the partition columns of table '%s' could not be copied in table %s. Resolve the warning SPARK_TYPE_NOT_RECORDED, and run the write again."
+              .formatted(from.name(), TABLE));
+    }
   }
 
   /** Notes a table's new name, by which its entries are found after a rebase. */
@@ -429,11 +446,9 @@ public final class RecordedTypes {
         });
   }
 
-  private static List<RecordedEntry> named(
-      RecordedEntries entries, TableDescription table, Collection<String> columns)
-      throws SqlFailure, InterruptedException {
+  private static List<RecordedEntry> named(List<RecordedEntry> all, Collection<String> columns) {
     List<String> names = columns.stream().map(Names::fold).toList();
-    return recent(entries, table).stream().filter(entry -> names.contains(entry.column())).toList();
+    return all.stream().filter(entry -> names.contains(entry.column())).toList();
   }
 
   private static boolean isRecordable(TableDescription table) {

@@ -211,9 +211,11 @@ public record SlotTarget(
     map.put(prefix + "require_dedup", Boolean.toString(spec.requireDedup()));
     map.put(prefix + "update_keys", list(spec.updateKeys()));
     // Earlier releases reject an unknown value, but skip an unknown key.
-boolean once = spec.onMissing() == OnMissingTable.CREATE_ONCE;
-map.put(prefix + "on_missing", (once ? OnMissingTable.CREATE : spec.onMissing()).name());
-if (once) { map.put(prefix + "create_once", "true"); }
+    boolean once = spec.onMissing() == OnMissingTable.CREATE_ONCE;
+    map.put(prefix + "on_missing", (once ? OnMissingTable.CREATE : spec.onMissing()).name());
+    if (once) {
+      map.put(prefix + "create_once", "true");
+    }
     if (spec.mustExist()) {
       map.put(prefix + "must_exist", "true");
     }
@@ -244,7 +246,10 @@ if (once) { map.put(prefix + "create_once", "true"); }
   }
 
   private static TableSpec readTable(String prefix, Map<String, String> map) {
-    OnMissingTable onMissing = map.containsKey(prefix + "create_once") ? OnMissingTable.CREATE_ONCE : OnMissingTable.valueOf(required(map, prefix + "on_missing"));
+    OnMissingTable onMissing =
+        map.containsKey(prefix + "create_once")
+            ? OnMissingTable.CREATE_ONCE
+            : OnMissingTable.valueOf(required(map, prefix + "on_missing"));
     boolean plain = onMissing == OnMissingTable.BY_SERVER;
     List<String> origins = names(map.getOrDefault(prefix + "origins", ""));
     List<TableSpec.Column> columns = new ArrayList<>();

@@ -2,10 +2,8 @@ package org.questdbsf.spark;
 
 import java.util.AbstractSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
@@ -17,6 +15,7 @@ import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.correction.ReadCorrection;
 import org.questdbsf.spark.correction.UnplannedWrite;
@@ -49,6 +48,7 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
 
   private final SparkSession session = SparkSession.active();
   private final StructType schema;
+  private final Transform[] partitioning;
   private final Map<String, String> options;
   private final FormatWrite stated;
   private ReadTable source;
@@ -57,13 +57,10 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
 
   FormatTable(StructType schema, Transform[] partitioning, Map<String, String> options) {
     this.schema = schema;
-    this.options = options;
-    List<String> columns =
-        Stream.of(partitioning)
-            .flatMap(transform -> Stream.of(transform.references()))
-            .map(column -> String.join(".", column.fieldNames()))
-            .toList();
-    this.stated = new FormatWrite(options, schema, columns);
+    this.partitioning = partitioning;
+    this.options =
+        SinkException.raised(() -> TableProperties.withPartitionColumns(options, partitioning));
+    this.stated = new FormatWrite(this.options, schema);
   }
 
   @Override
@@ -131,15 +128,10 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
     }
   }
 
-  /** Spark compares this with {@code partitionBy}, and would blame a table that may not exist. */
+  /** Spark compares this with {@code partitionBy}. The write itself compares it with the table. */
   @Override
-  public synchronized Transform[] partitioning() {
-    if (sink != null && !streaming && !stated.partitionColumns().isEmpty()) {
-      UnplannedWrite.clear();
-      throw SinkException.of(
-          stated.restated(stated.partitioningRefusal(), FormatWrite.Mode.UNTOLD));
-    }
-    return new Transform[0];
+  public Transform[] partitioning() {
+    return partitioning.clone();
   }
 
   @Override

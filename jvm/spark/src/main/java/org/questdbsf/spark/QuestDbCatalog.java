@@ -246,7 +246,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     }
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
     TableDescription created = raised(() -> CatalogTable.require(options.server(), stored));
-    if (partitioning.length > 0 && Pipelines.isDefining()) {
+    if (partitioning.length == 1 && Pipelines.isDefining()) {
       RecordedTypes.recordPartitionColumn(options.server(), created);
     }
     return load(table, created);

@@ -122,7 +122,6 @@ class NamesAndKeysTest {
 
   @ParameterizedTest
   @CsvSource({
-    "CONFIG_MISSING, server_timestamp=off",
     "CONFIG_MISSING, dedup_keys=id",
     "CONFIG_CONFLICT, dedup_keys=id server_timestamp=on",
     "TABLE_MISMATCH, timestamp=ts require_dedup=on"
@@ -142,6 +141,12 @@ class NamesAndKeysTest {
     assertEquals(0, warnings(TestSpark.rows(1), "create_table=on"));
     assertEquals(1, warnings(TestSpark.rows(1).drop("ts"), "create_table=on"));
     assertEquals(0, warnings(TestSpark.rows(1).drop("ts"), "server_timestamp=on"));
+  }
+
+  @Test
+  void rowsWithoutATimeNeedTheServers() {
+    Dataset<Row> rows = TestSpark.rows(1).drop("ts");
+    assertRefusedWithoutTable(ErrorCode.CONFIG_MISSING, () -> write(rows, "server_timestamp=off"));
   }
 
   private int warnings(Dataset<Row> rows, String options) throws Exception {

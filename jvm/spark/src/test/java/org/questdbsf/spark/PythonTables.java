@@ -155,8 +155,6 @@ final class PythonTables {
             case BATCH -> " Batch writes only.";
             case STORE -> " Only with commit_on=store.";
             case SF_DIR -> " Only with sf_dir.";
-
-            
           };
       String byDefault =
           option.defaultValue() == null ? "" : " Default: " + option.defaultValue() + ".";

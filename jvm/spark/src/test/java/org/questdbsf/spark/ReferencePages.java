@@ -289,8 +289,6 @@ public final class ReferencePages {
       case BATCH -> " *Batch writes only.*";
       case STORE -> " *Only with `commit_on=store`.*";
       case SF_DIR -> " *Only with `sf_dir`.*";
-
-      
     };
   }
 

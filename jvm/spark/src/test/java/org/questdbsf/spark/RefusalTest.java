@@ -77,7 +77,8 @@ class RefusalTest {
 
   @Test
   void atTheFirstBatch() throws Exception {
-    atFirstBatch(ErrorCode.TABLE_MISSING, sink(), table, "create_table");
+    atFirstBatch(
+        ErrorCode.TABLE_MISSING, sink().option("create_table", "off"), table, "create_table");
     String existing = TestSpark.uniqueTable();
     TestSpark.create(existing, "");
     atFirstBatch(
@@ -98,10 +99,11 @@ class RefusalTest {
     atFirstBatch(
         ErrorCode.CONFIG_MISSING,
         ticks()
+            .drop("ts")
             .writeStream()
             .format("questdb-sf")
             .option("addr", "127.0.0.1:" + SERVER.port())
-            .option("table", table)
+            .option("table", existing)
             .option("checkpointLocation", TestSpark.temporary("cp").toString()),
         "server_timestamp");
   }
@@ -136,6 +138,7 @@ class RefusalTest {
                 () ->
                     TestSpark.batch(TestSpark.rows(1), SERVER.port(), table)
                         .mode("overwrite")
+                        .option("allow_truncate", "off")
                         .save()));
     assertEquals(ErrorCode.SPARK_UNSUPPORTED, overwrite.code());
     Errors.of(ErrorCode.CONFIG_MISSING, () -> SPARK.read().format("questdb-sf").load());

@@ -210,7 +210,7 @@ class SchemaDriftTest {
   }
 
   /**
-   * Without allow_truncate append is the one mode of a batch write; each other says so, before
+   * With allow_truncate=off, append is the one mode of a batch write; each other says so, before
    * anything is sent.
    */
   @ParameterizedTest
@@ -220,7 +220,11 @@ class SchemaDriftTest {
     Exception thrown =
         assertThrows(
             Exception.class,
-            () -> TestSpark.batch(rows("id as x"), SERVER.port(), table).mode(mode).save());
+            () ->
+                TestSpark.batch(rows("id as x"), SERVER.port(), table)
+                    .option("allow_truncate", "off")
+                    .mode(mode)
+                    .save());
     assertTrue(thrown.getMessage().toLowerCase().contains("append"), thrown.getMessage());
     assertEquals(0, TestSpark.count(table));
   }

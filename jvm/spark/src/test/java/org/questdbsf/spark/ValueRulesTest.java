@@ -317,14 +317,9 @@ class ValueRulesTest {
 
   @Test
   void aNewTableTakesTheOnlyTimestamp() {
-    Map<String, String> creates = Map.of("create_table", "on");
-    String ofTwo =
-        assertThrows(Exception.class, () -> append("now() a, now() b, 1L id", creates))
-            .getMessage();
-    Errors.says(ofTwo, "[a, b]");
-    assertEquals(2, ofTwo.split("(?i)set timestamp").length, ofTwo);
+
     for (int run = 0; run < 2; run++) {
-      append("timestamp_seconds(5) seen, current_date() day, 1L id", creates);
+      append("timestamp_seconds(5) seen, current_date() day, 1L id", Map.of());
     }
     assertEquals("[[5000000], [5000000]]", stored("cast(seen AS LONG)"));
     String designated = "SELECT designatedTimestamp FROM tables() WHERE table_name = '%s'";

@@ -24,7 +24,9 @@ public final class PlannedWrite {
 
   PlannedWrite(
       WriteScope scope, Staging defined, Collection<String> columns, boolean timedByServer) {
-    if (timedByServer && scope.request().replaced() instanceof Replaced.Touched) {
+    if (timedByServer
+        && scope.request().replaced() instanceof Replaced.Touched days
+        && (days.isByTimeAlone() || days.partitioning().includesTime())) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
           "a dynamic overwrite of table '%s' needs rows with their own times, and these get the server's. Set timestamp, or create the table with PARTITIONED BY (days(ts)). To replace all rows, set partitionOverwriteMode=static."

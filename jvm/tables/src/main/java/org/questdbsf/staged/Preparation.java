@@ -79,7 +79,7 @@ final class Preparation {
       otherWrites.recoverAndListLiveClaims();
       TargetTable target =
           request.isCreation() ? TargetTable.absent(db, table) : TargetTable.existing(db, table);
-      StagedRequest fitted = request.fittedTo(target);
+      StagedRequest fitted = request.withPartitioning(db, target).fittedTo(target);
       requireOtherRowsCanSurvive(db, target, fitted);
       CommitContext context =
           CommitContext.of(

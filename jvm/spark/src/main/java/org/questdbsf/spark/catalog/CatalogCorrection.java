@@ -92,7 +92,7 @@ public final class CatalogCorrection {
     try {
       TableProperties.options(schema, partitioning, Map.of());
     } catch (SfException e) {
-      text += " Also, unless you overwrite, remove partitionBy or PARTITIONED BY. " + e.detail();
+      text += " " + e.detail();
       kept = "";
     }
     return OptionRules.unsupported(

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.connector.catalog.MetadataColumn;
@@ -78,6 +77,7 @@ public final class CatalogTable
   private final CatalogOptions options;
   private final TableDescription table;
   private final ReadTable read;
+  private final TablePartitioning partitions;
 
   /** The user's session. A stream's thread has a copy, which does not know the stream. */
   private final SparkSession session = SparkSession.active();
@@ -96,6 +96,7 @@ public final class CatalogTable
 
     this.read = read;
     this.table = read.described();
+    this.partitions = new TablePartitioning(options, table);
   }
 
   /** Loads a table whose name is known as the server spells it. */
@@ -137,11 +138,9 @@ public final class CatalogTable
   @Override
   public Transform[] partitioning() {
     if (inPipeline != null) {
-      return inPipeline.partitioning();
+      return partitions.hasOtherColumns() ? partitions.declared() : inPipeline.partitioning();
     }
-    return Stream.of(TableProperties.partitioning(table))
-        .map(PartitionColumn::new)
-        .toArray(Transform[]::new);
+    return partitions.shown();
   }
 
   @Override
@@ -301,9 +300,15 @@ public final class CatalogTable
                   + " Remove the option, and put the whole condition in overwrite(condition).")
               .formatted(table.name()));
     }
+    if (asked != null && partitions.hasOtherColumns() && PartitionClause.isInWriteTo(this)) {
+      partitions.checkClause(
+          !OverwriteMode.isStated(ofWrite) && PartitionClause.lacksValueInWriteTo(this));
+    }
     if (asked instanceof Replaced.All) {
-      return withClause(
-          OverwriteMode.of(ofWrite, byMode && TableProperties.hasUnseenPartitions(table)), ofWrite);
+      boolean unseen =
+          TableProperties.hasUnseenPartitions(table)
+              || (partitions.hasOtherColumns() && partitions.declared().length == 0);
+      return withClause(OverwriteMode.of(ofWrite, byMode && unseen), ofWrite);
     }
     if (!(asked instanceof Replaced.Touched)) {
       return asked;

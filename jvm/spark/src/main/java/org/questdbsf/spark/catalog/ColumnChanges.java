@@ -42,7 +42,7 @@ import org.questdbsf.spark.plan.ZeroFills;
 /** Runs ALTER TABLE. All changes are checked before the first one runs. */
 public final class ColumnChanges {
   /**
-   * What an INT can become; no other change of type keeps every value. A server turns a FLOAT's
+   * What an INT can become; only a wider decimal keeps every value too. A server turns a FLOAT's
    * infinities into null, and the zeros of rows that are older than a BYTE or SHORT column may too.
    */
   private static final List<QwpType> WIDER = List.of(QwpType.LONG, QwpType.DOUBLE);
@@ -324,13 +324,22 @@ public final class ColumnChanges {
     if (to.equals(from) && !small) {
       return null;
     }
-    if (from == null || from.type() != QwpType.INT || !WIDER.contains(to.type())) {
+    if (from == null || !keepsValues(from, to)) {
       throw OptionRules.unsupported(
           ("Cannot change column '%s' from %s to %s: values could change. INT can become BIGINT or"
-                  + " DOUBLE; otherwise copy the rows to a new table.")
+                  + " DOUBLE, and a decimal can gain digits if neither side of its point loses any;"
+                  + " otherwise copy the rows to a new table.")
               .formatted(name, typeOf(name), wanted.sql()));
     }
     return new Step("ALTER COLUMN " + identifier(name) + " TYPE " + to.ddl(), () -> {});
+  }
+
+  private static boolean keepsValues(ColumnType from, ColumnType to) {
+    if (ColumnType.digits(from.type()) > 0 && ColumnType.digits(to.type()) > 0) {
+      return to.scale() >= from.scale()
+          && to.precision() - to.scale() >= from.precision() - from.scale();
+    }
+    return from.type() == QwpType.INT && WIDER.contains(to.type());
   }
 
   private long lengthOf(DataType text) {

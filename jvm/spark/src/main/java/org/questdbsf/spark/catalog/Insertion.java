@@ -1,6 +1,5 @@
 package org.questdbsf.spark.catalog;
 
-import org.questdbsf.spark.driver.check.TimeColumn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +22,7 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.driver.check.TimeColumn;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.OptionRules;
@@ -151,7 +151,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     }
     options = byDefault(options, SfOption.NEW_COLUMNS, "error");
     checkNotRaw(options, rows, flat);
-    
+
     boolean usesKeys = streaming || options.createsTable(); // for update mode, or a dropped table
     if (usesKeys && options.isSet(SfOption.TIMESTAMP) && !table.dedupKeys().isEmpty()) {
       options = options.inheriting(SfOption.DEDUP_KEYS, String.join(",", table.dedupKeys()));

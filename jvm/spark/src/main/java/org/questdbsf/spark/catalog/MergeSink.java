@@ -95,7 +95,9 @@ record MergeSink(
     if (ofCatalog.isSet(SfOption.COLUMN_TYPES) && !localColumns().isEmpty()) {
       options = options.with(SfOption.COLUMN_TYPES, localColumns());
     }
-    return options.forExistingTable().with(SfOption.ATOMIC, "on")
+    return options
+        .forExistingTable()
+        .with(SfOption.ATOMIC, "on")
         .with(SfOption.TIMESTAMP, read.designated().orElseThrow().name())
         .with(SfOption.NEW_COLUMNS, "error")
         .with(SfOption.NULLS_CHAR, "zero") // a read shows that CHAR as null

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.catalog;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.spark.sql.Dataset;
@@ -280,7 +279,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
       Map<String, String> all = options.forFormat(name, correction.options());
       if (all.getOrDefault(SfOption.EXACTLY_ONCE.key(), "off").matches("(?i)on|true")) {
         // Spark runs this append as a creation, which exactly_once refuses.
-        return new FormatWrite(all, info.schema(), List.of())
+        return new FormatWrite(all, info.schema())
             .restated(correction.withoutStatement(), FormatWrite.Mode.APPEND);
       }
     }
@@ -351,7 +350,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   }
 
   private boolean changesOnlyRows() {
-    return definition.hasTimeOf(replaced)
+    return definition.keepsPartitioningOf(options.server(), replaced)
+        && definition.hasTimeOf(replaced)
         && definition.hasColumnsOf(replaced)
         && definition
             .typesToRecord()

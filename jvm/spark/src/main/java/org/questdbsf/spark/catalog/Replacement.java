@@ -17,7 +17,6 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.ui.QuestDbTab;

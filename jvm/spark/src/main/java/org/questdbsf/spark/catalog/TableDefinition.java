@@ -1,6 +1,5 @@
 package org.questdbsf.spark.catalog;
 
-import org.questdbsf.spark.driver.check.TimeChoice;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -18,6 +17,8 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.Partitioning;
+import org.questdbsf.metadata.RecordedPartitioning;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
@@ -25,6 +26,8 @@ import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.driver.check.PartitionColumns;
+import org.questdbsf.spark.driver.check.TimeChoice;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -43,6 +46,7 @@ public final class TableDefinition {
   private final SfOptions options;
   private final StructType schema;
   private final RowPlan plan;
+  private final Partitioning partitioning;
   private final boolean statesPartitioning;
   private final TimeChoice choice; // null if the statement names the time
 
@@ -76,6 +80,7 @@ public final class TableDefinition {
       stated =
           stated.without(SfOption.SERVER_TIMESTAMP).with(SfOption.TIMESTAMP, HiddenTime.COLUMN);
     }
+    stated = withPartitionDate(stated, columns, replaced);
     FlatSchema flat = new FlatSchema(stated, columns);
     this.schema = flat.schema();
     Stream.of(schema.fieldNames()).forEach(TableDefinition::refuseReserved);
@@ -96,6 +101,7 @@ public final class TableDefinition {
       this.options = choice.options();
     }
     this.plan = plan(options, schema);
+    this.partitioning = new PartitionColumns(options, schema).of(options.text(SfOption.TIMESTAMP));
     if (!plan.skipped().isEmpty() && !options.is(SfOption.UNSUPPORTED, "skip")) {
       throw OptionRules.unsupported(
           "Cannot create columns without a type: %s. Cast them.".formatted(plan.skipped()));
@@ -105,6 +111,45 @@ public final class TableDefinition {
   /** The options, with the time that was chosen if the statement names none. */
   SfOptions options() {
     return options;
+  }
+
+  private static SfOptions withPartitionDate(
+      SfOptions stated, StructType columns, TableDescription replaced) {
+    FlatSchema flat = new FlatSchema(stated, columns);
+    return new PartitionColumns(flat.options(), flat.schema())
+        .date()
+        .filter(date -> !namesTime(stated))
+        .filter(date -> replaced == null || date.equalsIgnoreCase(replaced.designated().orElse("")))
+        .map(date -> stated.with(SfOption.TIMESTAMP, date))
+        .orElse(stated);
+  }
+
+  /** Whether the statement names no other partition columns than those of a table. */
+  boolean keepsPartitioningOf(ServerTables server, TableDescription table) {
+    if (partitioning.entries().isEmpty()) {
+      return true;
+    }
+    Partitioning old = recorded(server, table);
+    return partitioning.equals(old)
+        || (partitioning.columns().isEmpty() && old.columns().isEmpty());
+  }
+
+  private static Partitioning recorded(ServerTables server, TableDescription table) {
+    return server.run((sql, host) -> RecordedPartitioning.of(sql, host, table));
+  }
+
+  /** A replaced table keeps its partitioning if the statement is silent, and the columns remain. */
+  private void recordPartitioning(
+      ServerTables server, TableDescription created, TableDescription replaced) {
+    Partitioning old = replaced == null ? Partitioning.NONE : recorded(server, replaced);
+    boolean isOutdated =
+        !old.entries().isEmpty()
+            && (!partitioning.entries().isEmpty()
+                || !old.missingIn(created).isEmpty()
+                || old.includesTime() && !created.designated().equals(replaced.designated()));
+    if (isOutdated || new PartitionColumns(options, schema).needRecord(partitioning)) {
+      RecordedPartitioning.record(server, created, partitioning);
+    }
   }
 
   private static boolean namesTime(SfOptions options) {
@@ -159,9 +204,10 @@ public final class TableDefinition {
     }
   }
 
-  /** Records the new table's Spark types, and whether its time was guessed. */
+  /** Records the new table's partitioning and Spark types, and whether its time was guessed. */
   void record(ServerTables server, TableDescription created, TableDescription replaced) {
     RecordedTypes.record(server, created.name(), typesToRecord());
+    recordPartitioning(server, created, replaced);
     boolean keepsTime = replaced != null && replaced.designated().equals(created.designated());
     if (options.on(SfOption.RECORD_TYPES) && !(keepsTime && choice != null)) {
       RecordedTypes.recordGuess(

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -21,12 +22,8 @@ import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.correction.DynamicOverwrite;
-import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.Pipelines;
-import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.options.ColumnLists;
-import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.ForeignOptions;
 import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
@@ -115,55 +112,73 @@ public final class TableProperties {
 
   private static void addPartitioning(
       StructType schema, Transform[] partitioning, Map<String, String> options) {
+    List<Transform> all = List.of(partitioning);
+    List<Transform> byTime = all.stream().filter(transform -> unitOf(transform) != null).toList();
     List<String> rejected =
-        Stream.of(partitioning)
-            .filter(transform -> !isByTime(schema, transform))
+        all.stream()
+            .filter(transform -> !isPlain(transform) && byTime.indexOf(transform) != 0)
             .map(Transform::describe)
             .toList();
-    if (!rejected.isEmpty() || partitioning.length > 1) {
-      throw cannotPartition(partitioning, rejected);
+    if (!rejected.isEmpty()) {
+      throw cannotPartition(rejected);
     }
-    for (Transform transform : partitioning) {
-      String unit = isColumn(schema, transform, "date") ? "DAY" : unitOf(transform);
-      agree(options, "timestamp", String.join(".", transform.references()[0].fieldNames()));
-      if (unit != null) {
-        agree(options, "partition_by", unit);
+    // A pipeline can name no function. It never overwrites partitions, so their unit is free.
+    boolean ofPipeline =
+        all.size() == 1 && isColumn(schema, all.get(0), "timestamp") && Pipelines.isDefining();
+    boolean isLoneDate = all.size() == 1 && isColumn(schema, all.get(0), "date");
+    for (Transform transform : ofPipeline || isLoneDate ? all : byTime) {
+      agree(options, "timestamp", columnOf(transform));
+      if (!ofPipeline) {
+        agree(options, "partition_by", isLoneDate ? "DAY" : unitOf(transform));
       }
     }
-  }
-
-  private static boolean isByTime(StructType schema, Transform transform) {
-    // A pipeline can name no function. It never overwrites partitions, so their unit is free.
-    return isColumn(schema, transform, "date")
-        || unitOf(transform) != null
-        || (isColumn(schema, transform, "timestamp") && Pipelines.isDefining());
-  }
-
-  private static SfException cannotPartition(Transform[] partitioning, List<String> rejected) {
-    List<String> all = Stream.of(partitioning).map(Transform::describe).toList();
-    String named = Escaping.excerpt(String.join(", ", rejected.isEmpty() ? all : rejected));
-    String instead =
-        rejected.size() < all.size()
-            ? "A new table takes only one partitioning, by time."
-            : "A new table takes one column of dates, or one of hours(ts), days(ts), months(ts) and"
-                + " years(ts), or else timestamp and partition_by with a unit such as DAY.";
-    return OptionRules.unsupported(
-        "Cannot partition by %s: QuestDB partitions by its designated timestamp alone. %s %s"
-            .formatted(named, instead, adviceOn(named)));
-  }
-
-  private static String adviceOn(String columns) {
-    if (PlanLookup.onlyCreates() && !PlanLookup.createsFromQuery()) {
-      return Cures.partitionLater(columns);
+    if (!all.isEmpty() && !ofPipeline) {
+      options.put(SfOption.PARTITION_COLUMNS.key(), listed(partitioning));
     }
-    return mayBeDynamic() ? Cures.keepOtherPartitions(columns) : Cures.omitPartitioning(columns);
   }
 
-  /** Spark passes a catalog the partitioning before the options of the write. */
-  private static boolean mayBeDynamic() {
-    return !PlanLookup.onlyCreates()
-        && PlanLookup.isSql() != Answer.YES
-        && PlanLookup.writeOptions().map(DynamicOverwrite::isAskedBy).orElse(true);
+  /** Adds the arguments of {@code partitionBy} to the options of a {@code save()}. */
+  public static Map<String, String> withPartitionColumns(
+      Map<String, String> options, Transform[] partitioning) {
+    if (partitioning.length == 0) {
+      return options;
+    }
+    List<String> rejected =
+        Stream.of(partitioning)
+            .filter(transform -> !isPlain(transform))
+            .map(Transform::describe)
+            .toList();
+    if (!rejected.isEmpty()) {
+      throw cannotPartition(rejected);
+    }
+    Map<String, String> all = CatalogOptions.lowerCase(options);
+    agree(all, SfOption.PARTITION_COLUMNS.key(), listed(partitioning));
+    return all;
+  }
+
+  private static String listed(Transform[] partitioning) {
+    return Stream.of(partitioning)
+        .map(
+            transform ->
+                isPlain(transform)
+                    ? columnOf(transform)
+                    : "%ss(%s)"
+                        .formatted(unitOf(transform).toLowerCase(Locale.ROOT), columnOf(transform)))
+        .collect(Collectors.joining(","));
+  }
+
+  private static boolean isPlain(Transform transform) {
+    return transform.name().equals("identity");
+  }
+
+  private static String columnOf(Transform transform) {
+    return String.join(".", transform.references()[0].fieldNames());
+  }
+
+  private static SfException cannotPartition(List<String> rejected) {
+    return OptionRules.unsupported(
+        "Cannot partition by %s. Partition by plain columns, and by at most one of hours(ts), days(ts), months(ts) and years(ts). QuestDB needs neither buckets nor clustering."
+            .formatted(Escaping.excerpt(String.join(", ", rejected))));
   }
 
   private static String unitOf(Transform transform) {
@@ -195,10 +210,7 @@ public final class TableProperties {
             .anyMatch(
                 field ->
                     field.dataType().typeName().startsWith(type)
-                        && field
-                            .name()
-                            .equalsIgnoreCase(
-                                String.join(".", transform.references()[0].fieldNames())));
+                        && field.name().equalsIgnoreCase(columnOf(transform)));
   }
 
   static void agree(Map<String, String> options, String key, String value) {

@@ -1,8 +1,6 @@
 package org.questdbsf.spark.catalog;
 
-import org.questdbsf.spark.driver.check.TimeChoice.Bounds;
 import java.io.IOException;
-import java.io.Serializable;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -11,9 +9,8 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
-import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.LongAccumulator;
-import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.driver.check.TimeChoice.Bounds;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.write.ForwardingWriter;
 
@@ -24,7 +21,6 @@ import org.questdbsf.spark.write.ForwardingWriter;
  * the values.
  */
 final class TimeTrial implements BatchWrite {
-  
 
   private final BatchWrite write;
   private final Bounds bounds;
@@ -89,7 +85,7 @@ final class TimeTrial implements BatchWrite {
       super(writer);
       this.unfit = unfit;
       this.bounds = bounds;
-      this.flatten = new FlatSchema(bounds.options, bounds.frame).rows();
+      this.flatten = new FlatSchema(bounds.options(), bounds.frame()).rows();
     }
 
     @Override
@@ -101,8 +97,10 @@ final class TimeTrial implements BatchWrite {
     }
 
     private boolean fits(InternalRow row) {
-      int at = bounds.ordinal;
-      return !row.isNullAt(at) && row.getLong(at) >= bounds.first && row.getLong(at) <= bounds.last;
+      int at = bounds.ordinal();
+      return !row.isNullAt(at)
+          && row.getLong(at) >= bounds.first()
+          && row.getLong(at) <= bounds.last();
     }
 
     @Override

@@ -6,23 +6,17 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.DerivedOptions;
 import org.questdbsf.spark.options.OptionDraft;
-import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
 /**
  * A write with {@code format(...)} as its user has stated it, from which a refusal gets the
  * corrected statement.
- *
- * @param partitionColumns the arguments of {@code partitionBy}
  */
-public record FormatWrite(
-    Map<String, String> options, StructType schema, List<String> partitionColumns) {
+public record FormatWrite(Map<String, String> options, StructType schema) {
   private static final String FORMAT = ".format(\"questdb-sf\")";
   private static final String ADD = "To add the rows";
   private static final String REPLACE = "To overwrite";
@@ -74,22 +68,10 @@ public record FormatWrite(
         || SparkSession.active().conf().contains("spark.sql.streaming.checkpointLocation");
   }
 
-  /** The refusal of {@code partitionBy}. */
-  public SfException partitioningRefusal() {
-    String columns = Escaping.excerpt(String.join(", ", partitionColumns));
-    return OptionRules.conflict(
-        "partitionBy and clusterBy cannot be used with save(): QuestDB partitions a table by the"
-            + " column in timestamp, and partition_by sets the unit, DAY by default. An append"
-            + " needs neither call. "
-            + (DynamicOverwrite.isAskedBy(options)
-                ? Cures.keepOtherPartitions(columns)
-                : Cures.omitPartitioning(columns)));
-  }
-
   private SfException shown(SfException refusal, OptionDraft draft, Mode mode) {
     Correction correction = new Correction(refusal, draft);
     if (draft.needsUser()) {
-      if (mode == Mode.UNTOLD && !draft.hasCondition() && partitionColumns.isEmpty()) {
+      if (mode == Mode.UNTOLD && !draft.hasCondition()) {
         draft.note("if you have set no mode, add mode(\"append\").");
       }
       return correction.error();

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.correction;
 
-import org.questdbsf.metadata.HiddenTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,9 +16,9 @@ import org.questdbsf.check.ServerProbe;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.Combination;
@@ -44,7 +43,7 @@ final class WriteCompletion {
   private final SfException refusal;
   private final OptionDraft draft;
   private boolean tableIsMissing;
-  
+
   @Nullable private TableDescription live; // null if the table is missing, or nobody has told
 
   WriteCompletion(FormatWrite write, FormatWrite.Mode mode, SfException refusal) {
@@ -58,7 +57,7 @@ final class WriteCompletion {
 
   /** Takes each step even if an earlier one has failed, so that the error names every problem. */
   OptionDraft complete() {
-    draft.check(this::rejectPartitioning);
+
     draft.check(draft::requireAddr);
     draft.check(this::replacePath);
     draft.check(this::findTable);
@@ -109,17 +108,6 @@ final class WriteCompletion {
     }
   }
 
-  /** Only the user knows the values to which the partitioning would limit a dynamic overwrite. */
-  private void rejectPartitioning() {
-    if (write.partitionColumns().isEmpty()) {
-      return;
-    }
-    draft.note(write.partitioningRefusal().detail());
-    if (DynamicOverwrite.isAskedBy(write.options()) && !mode.isStream() && !draft.hasCondition()) {
-      draft.leaveToUser();
-    }
-  }
-
   private void replacePath() {
     if (draft.options().getOrDefault("path", "").contains("/")) {
       draft.remove("path");
@@ -139,7 +127,6 @@ final class WriteCompletion {
         tableIsMissing = live == null;
       } catch (SfException e) {
         tableIsMissing = false; // the rehearsal tells a wrong login or port from an outage
-        
       }
     }
   }
@@ -147,8 +134,10 @@ final class WriteCompletion {
   private void completeCreation() {
     SfOptions options = draft.parsed();
     if (tableIsMissing && !options.mayCreateTable()) {
-draft.leaveToUser("the options forbid creating the missing " + options.target() + ".");
-} else if (live != null && options.isSet(SfOption.DEDUP_KEYS) && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
+      draft.leaveToUser("the options forbid creating the missing " + options.target() + ".");
+    } else if (live != null
+        && options.isSet(SfOption.DEDUP_KEYS)
+        && !hasKeys(options.list(SfOption.DEDUP_KEYS))) {
       draft.leaveToUser(
           "the table exists without these dedup_keys; add the keys to the table in QuestDB, and"
               + " remove the option.");
@@ -303,7 +292,8 @@ draft.leaveToUser("the options forbid creating the missing " + options.target() 
     }
     StructType rows = flat(options).schema();
     boolean isHidden = live != null && HiddenTime.hides(live.designated());
-if (!options.on(SfOption.EXACTLY_ONCE) && (isHidden || (!mode.isStream() && tableDecidesTime(rows)))) {
+    if (!options.on(SfOption.EXACTLY_ONCE)
+        && (isHidden || (!mode.isStream() && tableDecidesTime(rows)))) {
       return;
     }
     List<String> times = timeColumns(rows);
@@ -314,8 +304,14 @@ if (!options.on(SfOption.EXACTLY_ONCE) && (isHidden || (!mode.isStream() && tabl
         draft.note("set timestamp to the designated timestamp column, one of " + times + ".");
       }
       draft.ask("timestamp", times.get(0));
-    } else if (!tableIsMissing || draft.lacksKeys() || !lacks(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.EXACTLY_ONCE, SfOption.SERVER_TIMESTAMP)) {
-boolean hasKeys =
+    } else if (!tableIsMissing
+        || draft.lacksKeys()
+        || !lacks(
+            SfOption.DEDUP_KEYS,
+            SfOption.UPDATE_KEYS,
+            SfOption.EXACTLY_ONCE,
+            SfOption.SERVER_TIMESTAMP)) {
+      boolean hasKeys =
           live != null
               && !live.dedupKeys().isEmpty()
               && !live.dedupKeys().contains(TableSpec.ROW_ID);
@@ -353,7 +349,8 @@ boolean hasKeys =
     List<Predicate<StructField>> kinds =
         List.of(
             field -> field.name().equalsIgnoreCase(designated),
-            isTimestamp.and(field -> write.partitionColumns().contains(field.name())),
+            isTimestamp.and(
+                field -> draft.parsed().list(SfOption.PARTITION_COLUMNS).contains(field.name())),
             isTimestamp,
             isTime);
     return kinds.stream()
@@ -372,12 +369,11 @@ boolean hasKeys =
       return;
     }
     if (draft.hasCondition() && mode == FormatWrite.Mode.UNTOLD) {
-      draft.leaveToUser(
-          "check that you have set mode(\"overwrite\"), which replaceWhere needs.");
+      draft.leaveToUser("check that you have set mode(\"overwrite\"), which replaceWhere needs.");
     } else if (mode == FormatWrite.Mode.APPEND) {
       OptionRules.checkAppend(draft.parsed());
     }
-    
+
     if (!Streams.isOnThisThread()) { // foreachBatch gives its writes a sender_id
       OptionRules.checkBatch(draft.parsed());
     }

@@ -1,6 +1,9 @@
 package org.questdbsf.spark.internals;
 
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.trees.Origin;
 import org.apache.spark.sql.execution.QueryExecution;
@@ -18,6 +21,15 @@ public final class PartitionClause {
 
   /** Whether this thread's write to a table is known to have the clause. */
   public static boolean isInWriteTo(WriteTarget table) {
+    return inWriteTo(table, PartitionClause::isIn);
+  }
+
+  /** Whether that write is known to have a clause in which a column has no value. */
+  public static boolean lacksValueInWriteTo(WriteTarget table) {
+    return inWriteTo(table, PartitionClause::lacksValue);
+  }
+
+  private static boolean inWriteTo(WriteTarget table, Predicate<String> test) {
     return Hook.STATEMENT
         .attempt(
             () -> {
@@ -25,13 +37,21 @@ public final class PartitionClause {
               return running != null
                   && Trees.nodes(running.analyzed()).stream()
                       .filter(node -> PlanRule.targetOf(node).filter(table::equals).isPresent())
-                      .anyMatch(node -> isIn(textOf(node.origin())));
+                      .anyMatch(node -> test.test(textOf(node.origin())));
             })
         .orElse(false);
   }
 
   static boolean isIn(String insert) {
     return CLAUSE.matcher(COMMENT_OR_QUOTED.matcher(insert).replaceAll(" ")).find();
+  }
+
+  static boolean lacksValue(String insert) {
+    String text = COMMENT_OR_QUOTED.matcher(insert).replaceAll(" ");
+    Matcher clause = CLAUSE.matcher(text);
+    return clause.find()
+        && Stream.of(text.substring(clause.end()).split("\\)", 2)[0].split(",", -1))
+            .anyMatch(column -> !column.contains("="));
   }
 
   /** Spark's parser counts code points. */

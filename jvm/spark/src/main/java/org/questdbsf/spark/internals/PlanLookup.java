@@ -1,7 +1,6 @@
 package org.questdbsf.spark.internals;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -11,7 +10,6 @@ import org.apache.spark.sql.catalyst.expressions.UserDefinedExpression;
 import org.apache.spark.sql.catalyst.plans.logical.CreateNamespace;
 import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.execution.QueryExecution;
@@ -147,19 +145,6 @@ public final class PlanLookup {
                   && create.ifNotExists();
             })
         .orElse(false);
-  }
-
-  /**
-   * The options of the write with which this thread replaces a table; empty if they are unknown.
-   */
-  public static Optional<Map<String, String>> writeOptions() {
-    return Hook.STATEMENT.attempt(
-        () -> {
-          QueryExecution running = running(SparkSession.active());
-          return running != null && running.analyzed() instanceof ReplaceTableAsSelect replace
-              ? Scala.texts(replace.writeOptions())
-              : null;
-        });
   }
 
   /** The reads of this thread's statement, with the filters that Spark has pushed into them. */

@@ -26,6 +26,8 @@ final class SessionRules {
       Guarded pushdown = new Guarded(Hook.PUSHDOWN, plan -> PushdownRule.rewrite(plan));
       extensions.injectResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> RowChangeRule.apply(session, plan)));
+      extensions.injectResolutionRule(
+          session -> new Guarded(Hook.STATEMENT, plan -> UnsupportedCreations.checked(plan)));
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
       extensions.injectPostHocResolutionRule(

@@ -60,9 +60,9 @@ public final class Cures {
             .map(option -> ".option(\"%s\", \"%s\")".formatted(option.key(), options.get(option)))
             .collect(Collectors.joining());
     return ("call this in foreachBatch, and add any other options for the connection and the"
-            + " columns:"
-            + " df.write.format(\"questdb-sf\").mode(\"overwrite\")%s.option(\"partitionOverwriteMode\","
-            + " \"static\").save(\"%s\")")
+                + " columns:"
+                + " df.write.format(\"questdb-sf\").mode(\"overwrite\")%s.option(\"partitionOverwriteMode\","
+                + " \"static\").save(\"%s\")")
         .formatted(stated, table);
   }
 
@@ -116,34 +116,15 @@ public final class Cures {
   }
 
   /**
-   * Why a dynamic overwrite must not simply drop its partitioning.
+   * What replaces a dynamic overwrite whose table lacks its partitioning.
    *
    * @param columns the partitioning, as text for a message
    */
   public static String keepOtherPartitions(String columns) {
-    return ("Without that partitioning, an overwrite would also delete the rows with other values"
+    return ("Without it, an overwrite would also delete the rows with other values"
             + " of %1$s. To reload only some values, set replaceWhere to a condition on those"
             + " values and the time range, in place of the partitioning and the option"
             + " partitionOverwriteMode. In SQL, use INSERT INTO ... REPLACE WHERE.")
-        .formatted(columns);
-  }
-
-  /** As {@link #keepOtherPartitions}, for a write whose rows do not depend on the partitioning. */
-  public static String omitPartitioning(String columns) {
-    return ("For an append or a full overwrite, remove the clause (partitionBy or PARTITIONED BY):"
-            + " the table gets the same rows without it. A dynamic overwrite"
-            + " (partitionOverwriteMode=dynamic) would replace whole days, whatever the values"
-            + " of %s.")
-        .formatted(columns);
-  }
-
-  /** As {@link #omitPartitioning}, for a CREATE TABLE whose later writes are unknown. */
-  public static String partitionLater(String columns) {
-    return ("If you only append, or overwrite all rows, remove the clause. If you overwrite one"
-            + " value of %1$s at a time, an INSERT OVERWRITE would then delete the rows with all"
-            + " other values. So declare a column of days as DATE, and keep the clause. For any"
-            + " other column, remove the clause, and use INSERT INTO ... REPLACE WHERE in place of"
-            + " INSERT OVERWRITE ... PARTITION.")
         .formatted(columns);
   }
 

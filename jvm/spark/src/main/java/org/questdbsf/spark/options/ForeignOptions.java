@@ -418,7 +418,7 @@ public final class ForeignOptions {
       draft.leaveToUser();
       return;
     }
-    
+
     Optional.ofNullable(clauses.group("time")).ifPresent(time -> draft.offer("timestamp", time));
     Optional.ofNullable(clauses.group("unit")).ifPresent(unit -> draft.offer("partition_by", unit));
     Optional.ofNullable(clauses.group("ttl")).ifPresent(ttl -> draft.offer("ttl", ttl));
@@ -441,7 +441,7 @@ public final class ForeignOptions {
 
   /** For options that are of use only in an overwrite, whatever their value. */
   private static void overwrite(OptionDraft draft, String value) {
-draft.expectOverwrite();
+    draft.expectOverwrite();
   }
 
   private static void mode(OptionDraft draft, String value) {

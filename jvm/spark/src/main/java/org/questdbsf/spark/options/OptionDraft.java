@@ -37,7 +37,7 @@ public final class OptionDraft {
   private boolean changed;
   private boolean needsUser;
   private boolean needsKeys;
-private boolean expectsOverwrite;
+  private boolean expectsOverwrite;
   private boolean omitsUnknown;
   private boolean connectionInDoubt;
 
@@ -284,15 +284,20 @@ private boolean expectsOverwrite;
     return needsKeys && !has("dedup_keys");
   }
 
-  void expectOverwrite() { expectsOverwrite = true; }
+  void expectOverwrite() {
+    expectsOverwrite = true;
+  }
 
-/** Whether an option, ours or another connector's, is of use only in an overwrite. */
-public boolean suggestsOverwrite() {
-SfOptions known = parsed();
-return known.on(SfOption.ALLOW_TRUNCATE) && (expectsOverwrite || known.isSet(SfOption.ALLOW_TRUNCATE) || known.isSet(SfOption.PARTITION_OVERWRITE_MODE));
-}
+  /** Whether an option, ours or another connector's, is of use only in an overwrite. */
+  public boolean suggestsOverwrite() {
+    SfOptions known = parsed();
+    return known.on(SfOption.ALLOW_TRUNCATE)
+        && (expectsOverwrite
+            || known.isSet(SfOption.ALLOW_TRUNCATE)
+            || known.isSet(SfOption.PARTITION_OVERWRITE_MODE));
+  }
 
-/** Whether an option of unknown meaning was left out. It may have limited an overwrite. */
+  /** Whether an option of unknown meaning was left out. It may have limited an overwrite. */
   public boolean omitsUnknown() {
     return omitsUnknown;
   }

@@ -62,14 +62,16 @@ public final class OptionRules {
       throw conflict("atomic=on applies only to batch writes; remove it.");
     }
     // These shape the rows before the table is known.
-if (options.on(SfOption.EXACTLY_ONCE) || options.isSet(SfOption.VERSION_COLUMN) || options.isSet(SfOption.JSON_COLUMN)) {
-requireTimestamp(options);
-}
-}
+    if (options.on(SfOption.EXACTLY_ONCE)
+        || options.isSet(SfOption.VERSION_COLUMN)
+        || options.isSet(SfOption.JSON_COLUMN)) {
+      requireTimestamp(options);
+    }
+  }
 
-/** Rejects a stream whose timestamp neither an option nor its table names. */
-public static void requireTimestamp(SfOptions options) {
-if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
+  /** Rejects a stream whose timestamp neither an option nor its table names. */
+  public static void requireTimestamp(SfOptions options) {
+    if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       throw missing(
           "timestamp is not set; set it to the designated timestamp column. Without it, resent rows"
               + " get a new timestamp and cannot be deduplicated. "
@@ -131,7 +133,8 @@ if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)
   public static void checkOverwrite(SfOptions options) {
     if (!options.on(SfOption.ALLOW_TRUNCATE)) {
       throw unsupported(
-          ("Cannot overwrite %s, or delete from it: allow_truncate=off forbids removing rows. Set allow_truncate=on to allow it, or use mode(\"append\").")
+          ("Cannot overwrite %s, or delete from it: allow_truncate=off forbids removing rows. Set"
+                  + " allow_truncate=on to allow it, or use mode(\"append\").")
               .formatted(options.target()));
     }
     checkStaged(options, "mode(\"overwrite\")");
@@ -264,7 +267,7 @@ if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)
         || needed.stream().anyMatch(setting -> Combination.has(options, setting))) {
       return;
     }
-    
+
     String problem =
         option.where() == SfOption.Where.STORE
             ? "with commit_on=" + options.commitOn().text() + "; remove it or set commit_on=store"
@@ -282,7 +285,8 @@ if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)
             + " well as the credentials, url and dbtable. A table that already exists in QuestDB"
             + " needs no CREATE TABLE. "
             + Cures.ADD_CATALOG
-            + " Without the catalog, save() needs mode(\"append\"), and SQL reads through CREATE TEMPORARY VIEW.");
+            + " Without the catalog, save() needs mode(\"append\"), and SQL reads through CREATE"
+            + " TEMPORARY VIEW.");
   }
 
   public static SfException unsupported(String message) {

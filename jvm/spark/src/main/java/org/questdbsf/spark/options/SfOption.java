@@ -179,28 +179,41 @@ public enum SfOption {
           + " json_schema allows the connector to round its values."),
 
   // Tables
-  CREATE_TABLE(bool(), "on",
-"Create the table at the start if it does not exist, using partition_by, ttl and dedup_keys. A table that a stream has already written is created again only if you set this option to on yourself."),
+  CREATE_TABLE(
+      bool(),
+      "on",
+      "Create the table at the start if it does not exist, using partition_by, ttl and dedup_keys."
+          + " A table that a stream has already written is created again only if you set this"
+          + " option to on yourself."),
   PARTITION_BY(
       oneOf(Stream.of(PartitionUnit.values()).map(PartitionUnit::sql).toArray(String[]::new)),
       "DAY",
       "Partition size of a table that the connector creates. Partitions of minutes require"
           + " QuestDB 10.3."),
+  PARTITION_COLUMNS(
+      of(LIST),
+      null,
+      "Partition columns of a table that the connector creates, by which a dynamic overwrite"
+          + " replaces rows. partitionBy and PARTITIONED BY set this option, except in a stream"
+          + " with start(), for which Spark does not pass them on."),
   TTL(
-      of(STRING), null,
+      of(STRING),
+      null,
       "Time to live (retention period) of a table that the connector creates, such as 30 DAYS."),
   DEDUP_KEYS(
-      of(LIST), null,
+      of(LIST),
+      null,
       "Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition"
           + " to the designated timestamp. An existing table must have the same keys. Default:"
           + " update_keys."),
   ON_MISSING_TABLE(
       oneOf("fail", "create"),
       null,
-      "What to do if the table is missing at startup or is dropped while the query runs. fail:"
-          + " fail the query, even if the connector cannot look the table up through SQL. create:"
-          + " create the table as configured. If in-flight rows made the server recreate the table"
-          + " without deduplication keys, the connector enables dedup_keys on it. By default, create_table decides."),
+      "What to do if the table is missing at startup or is dropped while the query runs. fail: fail"
+          + " the query, even if the connector cannot look the table up through SQL. create: create"
+          + " the table as configured. If in-flight rows made the server recreate the table without"
+          + " deduplication keys, the connector enables dedup_keys on it. By default, create_table"
+          + " decides."),
   NEW_COLUMNS(
       oneOf("add", "error"),
       "add",
@@ -210,7 +223,9 @@ public enum SfOption {
           + " mergeSchema=false means error."),
   REQUIRE_DEDUP(
       bool(), "off", "Fail the write if the table has no deduplication keys (DEDUP UPSERT KEYS)."),
-  ALLOW_TRUNCATE(bool(), "on",
+  ALLOW_TRUNCATE(
+      bool(),
+      "on",
       Where.BATCH,
       "Allow overwrites and deletes to remove rows from the table. Old rows are removed only"
           + " after the server has applied all new rows. Set it to off to reject them."),

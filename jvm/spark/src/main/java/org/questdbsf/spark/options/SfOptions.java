@@ -422,13 +422,13 @@ public final class SfOptions implements Serializable {
   }
 
   /** As {@link #with}, for a value that the write has not asked for. */
-public SfOptions inheriting(SfOption option, String value) {
-SfOptions copy = with(option, value);
-copy.inherited.add(option);
-return copy;
-}
+  public SfOptions inheriting(SfOption option, String value) {
+    SfOptions copy = with(option, value);
+    copy.inherited.add(option);
+    return copy;
+  }
 
-/** Whether it is set for this write, and not only for its catalog. */
+  /** Whether it is set for this write, and not only for its catalog. */
   public boolean isOwn(SfOption option) {
     return isSet(option) && !inherited.contains(option);
   }
@@ -501,19 +501,20 @@ return copy;
   }
 
   /** Whether an option asks for a missing table to be created, at the start or later. */
-public boolean createsTable() {
-return (isSet(SfOption.CREATE_TABLE) && on(SfOption.CREATE_TABLE)) || is(SfOption.ON_MISSING_TABLE, "create");
-}
+  public boolean createsTable() {
+    return (isSet(SfOption.CREATE_TABLE) && on(SfOption.CREATE_TABLE))
+        || is(SfOption.ON_MISSING_TABLE, "create");
+  }
 
-/** Whether a table that is missing at the start is created, if only by default. */
-public boolean mayCreateTable() {
-return createsTable() || (!isSet(SfOption.CREATE_TABLE) && !isSet(SfOption.ON_MISSING_TABLE));
-}
+  /** Whether a table that is missing at the start is created, if only by default. */
+  public boolean mayCreateTable() {
+    return createsTable() || (!isSet(SfOption.CREATE_TABLE) && !isSet(SfOption.ON_MISSING_TABLE));
+  }
 
-/** Returns a copy that creates a table only if an option asks for it. */
-public SfOptions forExistingTable() {
-return isSet(SfOption.CREATE_TABLE) ? this : with(SfOption.CREATE_TABLE, "off");
-}
+  /** Returns a copy that creates a table only if an option asks for it. */
+  public SfOptions forExistingTable() {
+    return isSet(SfOption.CREATE_TABLE) ? this : with(SfOption.CREATE_TABLE, "off");
+  }
 
   /** A mutable copy of the engine keys that the user set, secrets included. */
   public Map<ConnectKey, Setting> connectKeys() {

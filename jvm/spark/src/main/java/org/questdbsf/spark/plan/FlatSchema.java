@@ -57,6 +57,8 @@ public final class FlatSchema {
   /** The options that name columns, each with the pattern that finds the names in its value. */
   private static final Map<SfOption, String> NAMING =
       Map.of(
+          SfOption.PARTITION_COLUMNS,
+          IN_LIST,
           SfOption.TIMESTAMP,
           ALONE,
           SfOption.TABLE_COLUMN,

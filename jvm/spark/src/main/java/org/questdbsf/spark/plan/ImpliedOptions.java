@@ -46,7 +46,7 @@ public final class ImpliedOptions {
       return options; // keys may also go by the table's name for its designated timestamp
     }
     boolean creates = live == null ? options.mayCreateTable() : options.createsTable();
-if (creates && !options.isSet(SfOption.DEDUP_KEYS)) {
+    if (creates && !options.isSet(SfOption.DEDUP_KEYS)) {
       options = options.with(SfOption.DEDUP_KEYS, options.get(SfOption.UPDATE_KEYS));
     }
     String time = options.get(SfOption.TIMESTAMP);

@@ -353,8 +353,9 @@ public record LaneSettings(
   /** The requirements on a table for these rows. */
   public TableSpec table(String name) {
     // The driver has checked the keys of a staged write's own table.
-SfOptions required = staged == null ? options : options.without(SfOption.DEDUP_KEYS);
-return SenderSettings.table(required, plan, name, onMissing, staged == null ? null : staged.ttl());
+    SfOptions required = staged == null ? options : options.without(SfOption.DEDUP_KEYS);
+    return SenderSettings.table(
+        required, plan, name, onMissing, staged == null ? null : staged.ttl());
   }
 
   @Override

@@ -6,7 +6,6 @@ import javax.annotation.Nullable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -44,8 +43,6 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
   private boolean isInTable(ColumnPlan column) {
     return table != null && table.columnType(column.name()).isPresent();
   }
-
-  
 
   /** CONFIG_MISSING, if the rows have timestamps and would get the server's time. */
   public Optional<SfException> rejection() {

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.plan;
 
-import org.questdbsf.metadata.HiddenTime;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,6 +17,7 @@ import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionOptions;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.CommitOn;
@@ -141,24 +141,24 @@ public final class SenderSettings {
       }
     }
     if (plan.designated() == null && onMissing.creates()) {
-spec.designated(serverTimeColumn(options), QwpType.TIMESTAMP);
-}
-if (onMissing.creates()) {
+      spec.designated(serverTimeColumn(options), QwpType.TIMESTAMP);
+    }
+    if (onMissing.creates()) {
       spec.partitionBy(options.get(SfOption.PARTITION_BY))
           .dedupKeys(
               options.on(SfOption.EXACTLY_ONCE)
                   ? List.of(TableSpec.ROW_ID)
                   : options.list(SfOption.DEDUP_KEYS));
-} else if (options.isOwn(SfOption.DEDUP_KEYS) && plan.designated() != null) {
-spec.dedupKeys(options.list(SfOption.DEDUP_KEYS));
-}
-return spec.ttl(options.text(SfOption.TTL).orElse(null));
-}
+    } else if (options.isOwn(SfOption.DEDUP_KEYS) && plan.designated() != null) {
+      spec.dedupKeys(options.list(SfOption.DEDUP_KEYS));
+    }
+    return spec.ttl(options.text(SfOption.TTL).orElse(null));
+  }
 
-/** The column is visible only on request, and then has the server's own name for it. */
-private static String serverTimeColumn(SfOptions options) {
-return options.on(SfOption.SERVER_TIMESTAMP) ? "timestamp" : HiddenTime.COLUMN;
-}
+  /** The column is visible only on request, and then has the server's own name for it. */
+  private static String serverTimeColumn(SfOptions options) {
+    return options.on(SfOption.SERVER_TIMESTAMP) ? "timestamp" : HiddenTime.COLUMN;
+  }
 
   /** The requirements on a table for these rows. */
   public static TableSpec table(
@@ -211,7 +211,9 @@ return options.on(SfOption.SERVER_TIMESTAMP) ? "timestamp" : HiddenTime.COLUMN;
     }
     ColumnPlan own = plan.designated();
     String time =
-        known.flatMap(TableDescription::designated).orElse(own == null ? serverTimeColumn(options) : own.name());
+        known
+            .flatMap(TableDescription::designated)
+            .orElse(own == null ? serverTimeColumn(options) : own.name());
     TableSpec built =
         spec.column(Numbering.COLUMN, QwpType.LONG)
             .designated(

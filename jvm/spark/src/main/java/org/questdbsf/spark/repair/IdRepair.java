@@ -69,10 +69,8 @@ final class IdRepair {
       io.write(
           rows,
           SaveMode.Overwrite,
-          scratch
-              .options()
-              
-              .with(SfOption.PARTITION_OVERWRITE_MODE, "static"));
+          scratch.options().with(SfOption.PARTITION_OVERWRITE_MODE, "static"));
+
       copyMissing(scratch, table, scratch.columns(given, variation.columns()));
     }
   }

@@ -67,8 +67,8 @@ final class RepairIo {
 
   void write(Dataset<Row> rows, SaveMode mode, SfOptions options) {
     // The stream has already written its table.
-Map<String, String> all = DerivedOptions.encode(ofStream, options.forExistingTable());
-rows.write().format(FORMAT).mode(mode).options(all).save();
+    Map<String, String> all = DerivedOptions.encode(ofStream, options.forExistingTable());
+    rows.write().format(FORMAT).mode(mode).options(all).save();
   }
 
   /** Appends rows to the stream's table. If that fails halfway, a rerun writes all and warns. */

@@ -33,8 +33,9 @@ public final class OverwriteMode {
   /** As {@link #of}, for the format, whose earlier releases did not record a guessed timestamp. */
   static Replaced ofFormat(SfOptions options) {
     Replaced rows = of(options, isDynamicSession());
-    boolean mayLackRecord = options.on(SfOption.RECORD_TYPES) ? options.createsTable() : options.mayCreateTable();
-return mayLackRecord ? withoutRecord(rows) : rows;
+    boolean mayLackRecord =
+        options.on(SfOption.RECORD_TYPES) ? options.createsTable() : options.mayCreateTable();
+    return mayLackRecord ? withoutRecord(rows) : rows;
   }
 
   /** For a write that may have created its table earlier, without a record of its choices. */
@@ -62,7 +63,9 @@ return mayLackRecord ? withoutRecord(rows) : rows;
   public static Replaced.Touched dynamic(SfOptions options) {
     return new Replaced.Touched(
         Sessions.zone(),
-        options.isSet(SfOption.TIMESTAMP) ? Replaced.Column.NAMED : Replaced.Column.OF_TABLE,
+        options.isSet(SfOption.TIMESTAMP) || options.isSet(SfOption.PARTITION_COLUMNS)
+            ? Replaced.Column.NAMED
+            : Replaced.Column.OF_TABLE,
         /* hasOwnZone= */ false,
         options.allowed());
   }

@@ -48,7 +48,7 @@ final class RowIdFallback {
 
   private Checked runOnce(StartCheck check, long number) throws InterruptedException {
     check.replaces(request.replaced());
-check.rowsFrom(request.plan().rows());
+    check.rowsFrom(request.plan().rows());
     LaneSettings settings = check.run(number, request.plan().stream());
     return new Checked(settings, check.warnings(), check.omittedColumns());
   }

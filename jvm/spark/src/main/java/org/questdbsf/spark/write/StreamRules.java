@@ -1,13 +1,12 @@
 package org.questdbsf.spark.write;
 
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
-import org.questdbsf.spark.ledger.StreamTables;
-import java.util.Optional;
 import java.io.IOException;
+import java.util.Optional;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.streaming.StreamingQuery;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
@@ -18,6 +17,7 @@ import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.ledger.LedgerFiles;
 import org.questdbsf.spark.ledger.RowIdOwners;
+import org.questdbsf.spark.ledger.StreamTables;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.slf4j.Logger;
@@ -41,8 +41,10 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
   void ofAppend(StreamingQuery stream) {
     check.checkForeachBatch(stream, request.plan(), request.schema());
     checkRowIds(stream);
-if (check.createsByDefault()) { requireNeverWritten(stream); }
-check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()));
+    if (check.createsByDefault()) {
+      requireNeverWritten(stream);
+    }
+    check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()));
   }
 
   /** After the checks of an append in {@code foreachBatch} that has created its table. */
@@ -53,20 +55,23 @@ check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()
 
   private void checkColumns(StreamingQuery stream, TableDescription table, long asked) {
     memoryOf(stream).columns().check(check.servers(), table, check.plan(), asked);
-boolean byDefault = request.options().mayCreateTable() && !request.options().createsTable();
-if (byDefault && memoryOf(stream).written().add(table.name())) {
-filesOf(stream).ifPresent(files -> new StreamTables(files).add(table.name()));
-}
-}
+    boolean byDefault = request.options().mayCreateTable() && !request.options().createsTable();
+    if (byDefault && memoryOf(stream).written().add(table.name())) {
+      filesOf(stream).ifPresent(files -> new StreamTables(files).add(table.name()));
+    }
+  }
 
-/** The first micro-batch is repeated as a whole, so it has lost no row with its table. */
-private void requireNeverWritten(StreamingQuery stream) {
-String table = check.options().get(SfOption.TABLE);
-if (!Streams.isAtBatch(stream, 0) && filesOf(stream).filter(files -> new StreamTables(files).has(table)).isPresent()) {
-throw new SfException(ErrorCode.TABLE_MISSING,
-"table '%s' does not exist, although this stream has already written to it. Restore the table, or set create_table=on to continue in an empty one.".formatted(table));
-}
-}
+  /** The first micro-batch is repeated as a whole, so it has lost no row with its table. */
+  private void requireNeverWritten(StreamingQuery stream) {
+    String table = check.options().get(SfOption.TABLE);
+    if (!Streams.isAtBatch(stream, 0)
+        && filesOf(stream).filter(files -> new StreamTables(files).has(table)).isPresent()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISSING,
+          "table '%s' does not exist, although this stream has already written to it. Restore the table, or set create_table=on to continue in an empty one."
+              .formatted(table));
+    }
+  }
 
   private void checkRowIds(@Nullable StreamingQuery stream) {
     SfOptions options = check.options();
@@ -85,16 +90,19 @@ throw new SfException(ErrorCode.TABLE_MISSING,
   }
 
   private Optional<LedgerFiles> filesOf(StreamingQuery stream) {
-Optional<String> checkpoint = Streams.checkpoint(stream);
-try {
-return checkpoint.isEmpty() ? Optional.empty() : Optional.of(new LedgerFiles(checkpoint.get(), Sessions.hadoop(request.table().session())));
-} catch (IOException | RuntimeException e) { // the stream's watch warns of it
-LOG.debug("Cannot open the checkpoint of query {}.", stream.id(), e);
-return Optional.empty();
-}
-}
+    Optional<String> checkpoint = Streams.checkpoint(stream);
+    try {
+      return checkpoint.isEmpty()
+          ? Optional.empty()
+          : Optional.of(
+              new LedgerFiles(checkpoint.get(), Sessions.hadoop(request.table().session())));
+    } catch (IOException | RuntimeException e) { // the stream's watch warns of it
+      LOG.debug("Cannot open the checkpoint of query {}.", stream.id(), e);
+      return Optional.empty();
+    }
+  }
 
-private void claim(LedgerFiles files, StreamingQuery stream, SfOptions options) {
+  private void claim(LedgerFiles files, StreamingQuery stream, SfOptions options) {
     String table = options.text(SfOption.TABLE).orElse(null);
     new RowIdOwners(files, stream.id().toString())
         .claim(check.servers().toString(), table, options.allowed());

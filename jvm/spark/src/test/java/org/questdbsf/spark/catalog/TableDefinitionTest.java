@@ -56,7 +56,7 @@ class TableDefinitionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "identity, n, , SPARK_UNSUPPORTED",
+    "bucket, n, , SPARK_UNSUPPORTED",
     "hours, ts, partition_by=DAY, CONFIG_CONFLICT",
     "days, ts, timestamp=d, CONFIG_CONFLICT"
   })

@@ -7,6 +7,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PartitionClauseTest {
   @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '#',
+      value = {"(k = 'a,b', d = 1) | false", "(k = 'a', `d`) | true", "(k) | true"})
+  void findsAColumnWithoutAValue(String clause, boolean lacksValue) {
+    assertEquals(lacksValue, PartitionClause.lacksValue("t PARTITION " + clause + " SELECT a, b"));
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "t PARTITION (day), true",
     "`t`partition/* daily */(`day`), true",

@@ -55,7 +55,7 @@ class OptionDraftTest {
           connect_string | ws::addr=h;retry_timeout=5; | {addr=h, reconnect_max_duration_millis=5}
           retry_timeout | 0 | {}
           request_timeout | 9000 | {ack_timeout_millis=9000}
-          createTableOptions | timestamp(t) WAL | {create_table=on, timestamp=t}
+          createTableOptions | timestamp(t) WAL | {timestamp=t}
           kafka.security.protocol | SASL_SSL | {tls=on}
           dbtable | public.t | {table=t}
           at | ts | {timestamp=ts}

@@ -335,8 +335,9 @@ class SfOptionsTest {
     refused(ErrorCode.CONFIG_MISSING, set("on_write_error", "drop"), "dead_letter_dir");
     refused(ErrorCode.CONFIG_MISSING, set("on_server_error", "drop"), "dead_letter_dir");
     refused(ErrorCode.CONFIG_MISSING, set("on_row_error", "dead_letter"), "dead_letter_dir");
-    Errors.of(ErrorCode.CONFIG_MISSING, () -> OptionRules.checkStream(of()), "server_timestamp");
-    OptionRules.checkStream(of("server_timestamp", "on"));
+    Errors.of(
+        ErrorCode.CONFIG_MISSING, () -> OptionRules.requireTimestamp(of()), "server_timestamp");
+    OptionRules.requireTimestamp(of("server_timestamp", "on"));
   }
 
   @Test
@@ -346,7 +347,7 @@ class SfOptionsTest {
     refused(ErrorCode.CONFIG_MISSING, set("commit_on", "store"), "sf_dir");
     refused(
         ErrorCode.CONFIG_CONFLICT, set("sf_durability", "flush"), "sf_durability", "commit_on=ack");
-    refused(ErrorCode.CONFIG_CONFLICT, set("dedup_keys", "x"), "create_table");
+
     SfOptions store = of("commit_on", "store", "sf_dir", "/d");
     Errors.of(ErrorCode.CONFIG_MISSING, () -> OptionRules.checkBatch(store), "sender_id");
     Errors.of(

@@ -18,6 +18,7 @@ import org.questdbsf.staged.request.DayRules;
 import org.questdbsf.staged.request.DynamicMode;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.TargetTable;
+import org.questdbsf.staged.request.WrittenPartitions;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Staging;
@@ -84,11 +85,14 @@ final class OverwriteCommit {
    *
    * @param freshIds recognizes the UUIDs that tasks generated for null keys; null if they made none
    * @param isLikeTarget whether the staging table has the target's definition
+   * @param timedByServer whether the rows get their timestamps from the server
    */
-  Outcome run(Replaced replaced, FreshIds freshIds, boolean isLikeTarget)
+  Outcome run(Replaced replaced, FreshIds freshIds, boolean isLikeTarget, boolean timedByServer)
       throws SqlFailure, InterruptedException {
     if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
-      return replaceDaysWithNewRows(touched, freshIds, isLikeTarget);
+      return touched.isByTimeAlone()
+          ? replaceDaysWithNewRows(touched, freshIds, isLikeTarget)
+          : replacePartitions(touched, freshIds, timedByServer);
     }
     Decision decision = lockAndPlan(checkedRowsToReplace(replaced), freshIds, isLikeTarget);
     if (replaced instanceof Replaced.All all && all.meantDays().isPresent()) {
@@ -117,6 +121,28 @@ final class OverwriteCommit {
     Decision decision = lockAndPlan(RowSet.of(times), freshIds, isLikeTarget);
     long removedRows = decision.locked() == null ? 0 : decision.locked().oldRowCount();
     new DayRules(days, outline).checkDynamic(touched, times, removedRows);
+    return carryOut(decision);
+  }
+
+  /** The same, in a table that has other partition columns. */
+  private Outcome replacePartitions(
+      Replaced.Touched touched, FreshIds freshIds, boolean timedByServer)
+      throws SqlFailure, InterruptedException {
+    DynamicMode days = new DynamicMode(db, target.table(), touched.zone());
+    String from = rows.stagingFromClause(target.table(), staging.span());
+    WrittenPartitions written = new WrittenPartitions(days, touched, from, timedByServer);
+    RowSet removed = written.rows().orElse(null);
+    if (removed == null) { // a first load needs no condition
+      Decision fill =
+          lockAndPlan(RowSet.of(written.times(outline(days))), freshIds, /* isLikeTarget= */ false);
+      if (fill.plan() != Plan.FILL) {
+        throw written.tooMany();
+      }
+      return carryOut(fill);
+    }
+    staging.checks(rows).requireWithin(removed); // proves that the server compares the values
+    Decision decision = lockAndPlan(removed, freshIds, /* isLikeTarget= */ false);
+    written.check(decision.locked().oldRowCount());
     return carryOut(decision);
   }
 

@@ -154,7 +154,7 @@ public final class StagingCommit {
       return append(context, rows);
     }
     OverwriteCommit overwrite = new OverwriteCommit(context, aim, staging, rows);
-    Outcome result = overwrite.run(replaced, freshIds, maySwap);
+    Outcome result = overwrite.run(replaced, freshIds, maySwap, timedByServer);
     wholeTimes = overwrite.wholeTimes();
     return result;
   }

@@ -6,6 +6,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.PartitionUnit;
@@ -13,6 +14,8 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
+import org.questdbsf.staged.server.RowFilter;
+import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -32,9 +35,16 @@ public final class DayRules {
   private final StagingSql db;
   private final TableDescription table;
   private final List<Instant> newRows;
+  private final RowFilter values; // null if the table has no other partition columns
 
   /** Takes the new rows as a {@link DynamicMode#outline}. */
   public DayRules(DynamicMode days, List<Instant> newRows) {
+    this(days, newRows, /* values= */ null);
+  }
+
+  /** For the rows with some values of the other partition columns. */
+  DayRules(DynamicMode days, List<Instant> newRows, RowFilter values) {
+    this.values = values;
     this.days = days;
     this.db = days.db();
     this.table = days.table();
@@ -73,6 +83,10 @@ public final class DayRules {
         || (mode.column() == Replaced.Column.OF_TABLE && isTimeGuessed())) {
       requireColumnCannotMatter(times, removed);
     }
+    checkDays(mode, times);
+  }
+
+  void checkDays(Replaced.Touched mode, TimeRanges times) throws SqlFailure, InterruptedException {
     if (!mode.hasOwnZone() && !mode.allowed().lifts(ErrorCode.DYNAMIC_OVERWRITE_CUTS_DAYS)) {
       requireNoUtcDayCut(times);
     }
@@ -117,7 +131,7 @@ public final class DayRules {
     TimeRanges inUtc =
         TimeRanges.union(
             newRows.stream().map(row -> TimeRanges.of(grain.start(row), grain.end(row))).toList());
-    long rows = db.count(table, times.minus(inUtc));
+    long rows = db.count(table, RowSet.of(times.minus(inUtc), values));
     if (rows == 0) {
       return;
     }
@@ -135,13 +149,17 @@ public final class DayRules {
   }
 
   private String condition(TimeRanges times) {
-    if (times.ranges().size() > MAX_SHOWN_RANGES) {
-      return "a condition that names the times to replace.";
+    if (values != null || times.ranges().size() > MAX_SHOWN_RANGES) {
+      return "a condition that names the times" + andValues() + " to replace.";
     }
     String range = "%1$s >= TIMESTAMP '%2$s' AND %1$s < TIMESTAMP '%3$s'";
     return times.ranges().stream()
         .map(one -> range.formatted(quotedColumn(), one.start(), one.end()))
         .collect(Collectors.joining(" OR ", "this condition: ", ""));
+  }
+
+  private String andValues() {
+    return values == null ? "" : " and the values of " + new TreeSet<>(values.columns());
   }
 
   private String quotedColumn() {
@@ -158,11 +176,14 @@ public final class DayRules {
       return;
     }
     TimeRanges kept = meant(unit).minus(times);
-    long rows = db.count(table, kept);
+    long rows = db.count(table, RowSet.of(kept, values));
     if (rows == 0) {
       return;
     }
-    String example = db.newest(table, kept).map(time -> ", such as " + dateOf(time)).orElse("");
+    String example =
+        values != null
+            ? ""
+            : db.newest(table, kept).map(time -> ", such as " + dateOf(time)).orElse("");
     ErrorCode code = ErrorCode.DYNAMIC_OVERWRITE_KEEPS_DAYS;
     throw Obstacle.of(
             code,
@@ -171,8 +192,8 @@ public final class DayRules {
                 .formatted(table.name(), rows, example, unit.sql()))
         .advising(
             ("To keep those rows, set allow=%s. To delete them, use overwrite(condition) or"
-                    + " replaceWhere instead of the dynamic mode, and name all days to replace.")
-                .formatted(code));
+                    + " replaceWhere instead of the dynamic mode, and name all days%s to replace.")
+                .formatted(code, andValues()));
   }
 
   /**

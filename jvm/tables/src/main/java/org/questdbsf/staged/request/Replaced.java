@@ -3,6 +3,7 @@ package org.questdbsf.staged.request;
 import java.time.ZoneId;
 import java.util.Optional;
 import org.questdbsf.error.Allowed;
+import org.questdbsf.metadata.Partitioning;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.TimeRanges;
@@ -35,20 +36,36 @@ public sealed interface Replaced {
    * @param hasOwnZone whether the column holds dates or local times, so that its days do not depend
    *     on the session
    * @param allowed the {@link DayRules} that the user has lifted
+   * @param partitioning what the table has recorded, once the write is prepared; see {@link
+   *     WrittenPartitions}
    */
-  record Touched(ZoneId zone, Column column, boolean hasOwnZone, Allowed allowed)
+  record Touched(
+      ZoneId zone, Column column, boolean hasOwnZone, Allowed allowed, Partitioning partitioning)
       implements Replaced {
+    public Touched(ZoneId zone, Column column, boolean hasOwnZone, Allowed allowed) {
+      this(zone, column, hasOwnZone, allowed, Partitioning.NONE);
+    }
+
+    /** Whether only the days of the new rows decide which rows go. */
+    public boolean isByTimeAlone() {
+      return partitioning.columns().isEmpty();
+    }
+
     public Touched(ZoneId zone, Column column) {
       this(zone, column, /* hasOwnZone= */ false, Allowed.NONE);
     }
 
     /** For a column whose dates or local times are stored in this zone. */
     public Touched in(ZoneId ownZone) {
-      return new Touched(ownZone, column, /* hasOwnZone= */ true, allowed);
+      return new Touched(ownZone, column, /* hasOwnZone= */ true, allowed, partitioning);
     }
 
     public Touched by(Column chosen) {
-      return new Touched(zone, chosen, hasOwnZone, allowed);
+      return new Touched(zone, chosen, hasOwnZone, allowed, partitioning);
+    }
+
+    Touched by(Partitioning recorded) {
+      return new Touched(zone, column, hasOwnZone, allowed, recorded);
     }
   }
 

@@ -2,6 +2,7 @@ package org.questdbsf.staged.request;
 
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.StagingSql;
 
 /**
  * What a statement asks of a staged write.
@@ -29,10 +30,21 @@ public record StagedRequest(StagingTables names, Replaced replaced, IfNameTaken 
     return ifTableExists != null;
   }
 
+  /** Completes a dynamic overwrite by the partition columns that its table has recorded. */
+  public StagedRequest withPartitioning(StagingSql db, TargetTable target)
+      throws SqlFailure, InterruptedException {
+    return replaced instanceof Replaced.Touched days
+        ? new StagedRequest(
+            names, days.by(WrittenPartitions.recorded(db, target.table())), ifTableExists)
+        : this;
+  }
+
   /** The request as it applies to a table. Without a visible time column, there are no days. */
   public StagedRequest fittedTo(TargetTable target) {
     boolean hasNoDays =
-        replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table());
+        replaced instanceof Replaced.Touched days
+            && days.isByTimeAlone()
+            && DynamicMode.isTimeless(target.table());
     Replaced fitted = hasNoDays ? new Replaced.All() : replaced;
     if (replaced instanceof Replaced.Matching rows) {
       fitted = new Replaced.Matching(rows.ranges(), rows.filter().withListsIn(names.values()));

@@ -430,7 +430,7 @@ public final class Staging {
   private FinishedTable copyValidRows(NewRows rows) throws SqlFailure, InterruptedException {
     db.createLike(names.copy(), stagingName);
     TableDescription copy = dropHiddenColumn(names.copy());
-    copySparkTypesTo(copy.name());
+    RecordedTypes.copy(db.server(), asFilled, copy.name());
     RowCopy filling = RowCopy.withoutLock(db, rows, copy);
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
       filling.copyIntoEmptyRange(RowSet.of(part));

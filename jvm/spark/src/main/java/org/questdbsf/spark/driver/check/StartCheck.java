@@ -1,16 +1,14 @@
 package org.questdbsf.spark.driver.check;
 
-import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.metadata.HiddenTime;
-import org.apache.spark.sql.Dataset;
-import java.util.function.Supplier;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
+import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.OmittedColumns;
@@ -22,7 +20,9 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
@@ -71,7 +71,7 @@ public final class StartCheck {
 
   private final FlatSchema flat;
   private final StructType frame;
-private final StructType schema;
+  private final StructType schema;
   private final boolean streaming;
   private final String queryId;
   @Nullable private final EnclosingBatch enclosing;
@@ -82,10 +82,10 @@ private final StructType schema;
   @Nullable private OmittedColumns omitted;
   private RowGuards guards = RowGuards.NONE;
   private Runnable queryRules = () -> {};
-private Supplier<Optional<Dataset<?>>> rows = Optional::empty;
-@Nullable private NewTableTime newTime; // null unless the connector chooses a new table's time
-private OnMissingTable onMissing;
-private boolean isIdle; // a stream without input
+  private Supplier<Optional<Dataset<?>>> rows = Optional::empty;
+  @Nullable private NewTableTime newTime; // null unless the connector chooses a new table's time
+  private OnMissingTable onMissing;
+  private boolean isIdle; // a stream without input
   private SfOptions options;
   private SenderConfig config;
   @Nullable private TableDescription live; // the table before any creation
@@ -106,7 +106,7 @@ private boolean isIdle; // a stream without input
     this.flat = new FlatSchema(given, frame);
     this.options = flat.options();
     this.frame = frame;
-this.schema = flat.schema();
+    this.schema = flat.schema();
     this.streaming = streaming;
     this.queryId = queryId;
     this.enclosing = streaming ? null : MicroBatches.enclosingBatch();
@@ -133,8 +133,8 @@ this.schema = flat.schema();
    */
   public LaneSettings withoutServer(long number) throws InterruptedException {
     this.number = number;
-isIdle = true;
-check(SparkRules.impliedBy(options), Reach.NONE);
+    isIdle = true;
+    check(SparkRules.impliedBy(options), Reach.NONE);
     return settings();
   }
 
@@ -148,7 +148,8 @@ check(SparkRules.impliedBy(options), Reach.NONE);
 
   private LaneSettings settings() {
     boolean mustStay =
-        (target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail")) || (onMissing == OnMissingTable.CREATE_ONCE && target.times() != null);
+        (target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail"))
+            || (onMissing == OnMissingTable.CREATE_ONCE && target.times() != null);
     return new LaneSettings(
         options,
         config,
@@ -299,10 +300,10 @@ check(SparkRules.impliedBy(options), Reach.NONE);
     }
     boolean answers = table != null && target.server() != null && target.lookUp(table, staged);
     live = target.live();
-onMissing = onMissing(table, answers);
-if (isMissing() && onMissing.creates()) {
-defineNewTable();
-}
+    onMissing = onMissing(table, answers);
+    if (isMissing() && onMissing.creates()) {
+      defineNewTable();
+    }
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
     options = SparkRules.withLinger(options, stream);
     List<String> keys = live == null ? null : live.dedupKeys();
@@ -313,12 +314,14 @@ defineNewTable();
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
       checkServerTime(table);
-}
+    }
     requireKeysForVersions();
     fitToRecord();
     if (newTime == null) {
-StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailure().isPresent()).ifPresent(warnings::add);
-}
+      StartWarnings.ofServerTime(
+              new OwnTimestamps(options, plan, live), connectFailure().isPresent())
+          .ifPresent(warnings::add);
+    }
     StartWarnings.ofUnits(options, plan).ifPresent(warnings::add);
     queryRules.run();
     if (table == null) {
@@ -331,70 +334,81 @@ StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailur
         MarkerCheck.run(options, target.sql(), target.server(), live, isMissing());
       }
       admit(reach);
-}
-if (newTime != null && target.admitted() != null) {
-newTime.record(new ServerTables(config.connectSettings()), target.admitted());
-}
-checkValues(reach);
+    }
+    if (newTime != null && target.admitted() != null) {
+      newTime.record(new ServerTables(config.connectSettings()), target.admitted());
+    }
+    var partitions = new PartitionColumns(options, schema);
+    if (partitions.areNamed() && target.admitted() != null && reach != Reach.READ) {
+      partitions.settle(new ServerTables(config.connectSettings()), target.admitted(), replaced);
+    }
+    checkValues(reach);
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();
     }
   }
 
   /**
- * By default, a table is created only once. A stream that is past its first micro-batch has
- * written its table, and a new one would hide the loss of those rows. The function of {@code
- * foreachBatch} may name a new table at any time, so its caller checks a missing one.
- */
-private OnMissingTable onMissing(@Nullable String table, boolean answers) {
-if (options.createsTable()) {
-return OnMissingTable.CREATE;
-}
-boolean mayBeNew = table == null || (answers ? isMissing() && !(streaming && resumes()) : !isIdle && !resumes());
-return options.mayCreateTable() && mayBeNew ? OnMissingTable.CREATE_ONCE : OnMissingTable.FAIL;
-}
+   * By default, a table is created only once. A stream that is past its first micro-batch has
+   * written its table, and a new one would hide the loss of those rows. The function of {@code
+   * foreachBatch} may name a new table at any time, so its caller checks a missing one.
+   */
+  private OnMissingTable onMissing(@Nullable String table, boolean answers) {
+    if (options.createsTable()) {
+      return OnMissingTable.CREATE;
+    }
+    boolean mayBeNew =
+        table == null
+            || (answers ? isMissing() && !(streaming && resumes()) : !isIdle && !resumes());
+    return options.mayCreateTable() && mayBeNew ? OnMissingTable.CREATE_ONCE : OnMissingTable.FAIL;
+  }
 
-private boolean resumes() {
-EnclosingBatch batch = streaming ? MicroBatches.enclosingBatch() : enclosing;
-return batch != null && batch.number() > 0;
-}
+  private boolean resumes() {
+    EnclosingBatch batch = streaming ? MicroBatches.enclosingBatch() : enclosing;
+    return batch != null && batch.number() > 0;
+  }
 
-/** Within {@link #alsoCheck}: whether the table is about to be created, and no option says so. */
-public boolean createsByDefault() {
-return isMissing() && onMissing == OnMissingTable.CREATE_ONCE;
-}
+  /** Within {@link #alsoCheck}: whether the table is about to be created, and no option says so. */
+  public boolean createsByDefault() {
+    return isMissing() && onMissing == OnMissingTable.CREATE_ONCE;
+  }
 
-private void defineNewTable() {
-options = options.with(SfOption.CREATE_TABLE, "on");
-if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
-newTime = new NewTableTime(flat, frame, streaming ? null : rows.get().orElse(null), streaming);
-options = newTime.addTo(options);
-newTime.warning().ifPresent(warnings::add);
-}
-}
+  private void defineNewTable() {
+    options = options.with(SfOption.CREATE_TABLE, "on");
+    boolean namesTime = options.isSet(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP);
+    Optional<String> date = new PartitionColumns(options, schema).date();
+    if (!namesTime && date.isPresent()) {
+      options = options.with(SfOption.TIMESTAMP, date.get());
+    } else if (!namesTime) {
+      newTime =
+          new NewTableTime(flat, frame, streaming ? null : rows.get().orElse(null), streaming);
+      options = newTime.addTo(options);
+      newTime.warning().ifPresent(warnings::add);
+    }
+  }
 
-/** Rejects rows that must not get the server's time. */
-private void checkServerTime(@Nullable String table) {
-if (isMissing() && !onMissing.creates() && options.mayCreateTable()) {
-return; // the loss of the table is the error to report
-}
-boolean isHidden = newTime != null || (live != null && HiddenTime.hides(live.designated()));
-if (streaming && !isIdle && (!isHidden || options.isSet(SfOption.UPDATE_KEYS))) {
-OptionRules.requireTimestamp(options);
-}
-OptionRules.checkServerTime(options);
-Optional<SfException> unused = new OwnTimestamps(options, plan, /* table= */ null).rejection();
-if (table == null && unused.isPresent()) {
-throw unused.get();
-}
-}
+  /** Rejects rows that must not get the server's time. */
+  private void checkServerTime(@Nullable String table) {
+    if (isMissing() && !onMissing.creates() && options.mayCreateTable()) {
+      return; // the loss of the table is the error to report
+    }
+    boolean isHidden = newTime != null || (live != null && HiddenTime.hides(live.designated()));
+    if (streaming && !isIdle && (!isHidden || options.isSet(SfOption.UPDATE_KEYS))) {
+      OptionRules.requireTimestamp(options);
+    }
+    OptionRules.checkServerTime(options);
+    Optional<SfException> unused = new OwnTimestamps(options, plan, /* table= */ null).rejection();
+    if (table == null && unused.isPresent()) {
+      throw unused.get();
+    }
+  }
 
-/** Gives the rows of a batch write, which are read if they decide a new table's time. */
-public void rowsFrom(Supplier<Optional<Dataset<?>>> source) {
-rows = source;
-}
+  /** Gives the rows of a batch write, which are read if they decide a new table's time. */
+  public void rowsFrom(Supplier<Optional<Dataset<?>>> source) {
+    rows = source;
+  }
 
-/** Rejects a write that would invent or erase values. Comes after the table's own checks. */
+  /** Rejects a write that would invent or erase values. Comes after the table's own checks. */
   private void checkValues(Reach reach) throws InterruptedException {
     TableDescription table = live == null ? target.admitted() : live;
     if (table == null) {
@@ -518,8 +532,6 @@ rows = source;
   private String senderId() {
     return options.senderId(enclosing == null ? queryId : enclosing.streamId());
   }
-
-  
 
   private void log() {
     // The state logs a stream's outage, but learns of a staged write only after its wait.

@@ -19,7 +19,7 @@ public final class StreamRehearsal {
       new StartCheck(options, info.schema(), true, info.queryId()).rehearse();
     } else if (options.on(SfOption.EXACTLY_ONCE) || options.on(SfOption.REQUIRE_DEDUP)) {
       // Keys need the rows' own time.
-OptionRules.requireTimestamp(options.without(SfOption.TIMESTAMP));
+      OptionRules.requireTimestamp(options.without(SfOption.TIMESTAMP));
     }
   }
 }

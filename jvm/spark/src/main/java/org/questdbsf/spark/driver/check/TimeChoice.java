@@ -61,13 +61,14 @@ public final class TimeChoice {
       Map.of("DAY", ChronoUnit.DAYS, "MONTH", ChronoUnit.MONTHS, "YEAR", ChronoUnit.YEARS);
 
   /**
- * The values that a timestamp certainly may have, in Spark's microseconds.
- *
- * @param options and {@code frame} make the {@link FlatSchema} in which it has this ordinal
- */
-public record Bounds(SfOptions options, StructType frame, int ordinal, long first, long last) implements Serializable {}
+   * The values that a timestamp certainly may have, in Spark's microseconds.
+   *
+   * @param options and {@code frame} make the {@link FlatSchema} in which it has this ordinal
+   */
+  public record Bounds(SfOptions options, StructType frame, int ordinal, long first, long last)
+      implements Serializable {}
 
-private final SfOptions options;
+  private final SfOptions options;
   private final TableDescription replaced;
   private final List<TimeColumn> columns;
   private final Map<TimeColumn, Values> values;
@@ -80,8 +81,9 @@ private final SfOptions options;
    * @param rows null if the table starts empty
    * @param replaced null if the table is new
    * @param tried whether a trial of these rows has failed, or is impossible
- */
-  public TimeChoice(FlatSchema flat,
+   */
+  public TimeChoice(
+      FlatSchema flat,
       StructType frame,
       Dataset<?> rows,
       TableDescription replaced,
@@ -171,7 +173,8 @@ private final SfOptions options;
       if (columns.size() > 1) {
         throw OptionRules.missing(
             ("%s has dedup_keys or a ttl, which depend on the designated timestamp, and its"
-                    + " timestamp columns are %s. Name one in the option or table property timestamp, or with PARTITIONED BY (days(ts)); see `questdb-sf manual catalog`.")
+                 + " timestamp columns are %s. Name one in the option or table property timestamp,"
+                 + " or with PARTITIONED BY (days(ts)); see `questdb-sf manual catalog`.")
                 .formatted(options.target(), columns.stream().map(TimeColumn::name).toList()));
       }
       return Optional.of(columns.get(0));
@@ -259,7 +262,7 @@ private final SfOptions options;
    * <p>The table exists when the user reads the advice, and no statement changes its designated
    * timestamp. So another column needs a new table. The hidden column alters no value.
    */
-  Optional<Warning> warning(SfOptions chosen) {
+  public Optional<Warning> warning(SfOptions chosen) {
     String name = chosen.get(SfOption.TIMESTAMP);
     Optional<TimeColumn> column = columns.stream().filter(one -> one.name().equals(name)).findAny();
     if (column.isEmpty() || columns.size() == 1 || wasDesignated(column.get())) {

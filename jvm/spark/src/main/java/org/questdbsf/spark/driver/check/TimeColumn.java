@@ -34,8 +34,8 @@ import org.questdbsf.spark.plan.SparkType;
  * @param latest the latest time that it can hold as a designated timestamp
  */
 public record TimeColumn(StructField field, String source, Instant latest) {
-/** The key in the metadata of a column that was read, for its unit as a Long. */
-public static final String UNIT_METADATA = "questdb.unit";
+  /** The key in the metadata of a column that was read, for its unit as a Long. */
+  public static final String UNIT_METADATA = "questdb.unit";
 
   /**
    * The counts and the time range of a column's values.
@@ -80,14 +80,14 @@ public static final String UNIT_METADATA = "questdb.unit";
   private static String source(StructType frame, String path) {
     return List.of(frame.fieldNames()).contains(path)
         ? quoted(path)
-        : Stream.of(path.split("\\."))
-            .map(TimeColumn::quoted)
-            .collect(Collectors.joining("."));
+        : Stream.of(path.split("\\.")).map(TimeColumn::quoted).collect(Collectors.joining("."));
   }
 
-  private static String quoted(String name) { return "`" + name.replace("`", "``") + "`"; }
+  private static String quoted(String name) {
+    return "`" + name.replace("`", "``") + "`";
+  }
 
-String name() {
+  String name() {
     return field.name();
   }
 

@@ -65,8 +65,8 @@ public final class TablePreparation {
     Wait wait = Wait.doubling(context.clock(), 100, 1000);
     while (true) {
       var check = new StartCheck(options, frame.schema(), frame.isStreaming(), "prepare");
-check.rowsFrom(() -> Optional.of(frame));
-StartCheck.Setup setup = check.createTable();
+      check.rowsFrom(() -> Optional.of(frame));
+      StartCheck.Setup setup = check.createTable();
       wait.atMost(setup.outageMillis());
       if (setup.outage() != null) {
         reportOutage(setup, wait);
