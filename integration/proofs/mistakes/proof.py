@@ -150,7 +150,11 @@ MISTAKES: tuple[Mistake, ...] = (
         "VALUE_INVALID",
         lambda b: b.save(b.rows("timestamp'0202-01-01 00:00:00' AS ts")),
     ),
-    ("a stream without timestamp", "CONFIG_MISSING", lambda b: b.stream(timestamp=None, exactly_once="on")),
+    (
+        "a stream without timestamp",
+        "CONFIG_MISSING",
+        lambda b: b.stream(timestamp=None, exactly_once="on"),
+    ),
     (
         "a batch without timestamp",
         "TABLE_MISMATCH",
@@ -159,8 +163,16 @@ MISTAKES: tuple[Mistake, ...] = (
     ("a dot in a column", "NAME_INVALID", lambda b: b.save(b.rows("id AS `fa.re`"))),
     ("a slash in a table", "NAME_INVALID", lambda b: b.save(table="a/b")),
     ("columns city and City", "NAME_INVALID", lambda b: b.save(b.rows("'x' AS City"))),
-    ("a table that is not there", "TABLE_MISSING", lambda b: b.save(table="nosuch", create_table="off")),
-    ("the same on a stream", "TABLE_MISSING", lambda b: b.stream(table="nosuch", create_table="off")),
+    (
+        "a table that is not there",
+        "TABLE_MISSING",
+        lambda b: b.save(table="nosuch", create_table="off"),
+    ),
+    (
+        "the same on a stream",
+        "TABLE_MISSING",
+        lambda b: b.stream(table="nosuch", create_table="off"),
+    ),
     # Servers
     ("a misspelt host", "CONNECT_FAILED", lambda b: b.save(addr="no-such-host.invalid:9000")),
     ("a web server", "CONNECT_FAILED", lambda b: b.save(addr=b.page)),

@@ -167,7 +167,10 @@ def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess)
     sql("CREATE TABLE qdb.t (n BIGINT, f FLOAT, ts TIMESTAMP) TBLPROPERTIES (dedup_keys 'n')")
     server.sql("CREATE VIEW v AS (SELECT * FROM t)")
     for code, statement in (
-        ("SPARK_UNSUPPORTED", "CREATE TABLE qdb.u (n INT, ts TIMESTAMP) PARTITIONED BY (bucket(2, n))"),
+        (
+            "SPARK_UNSUPPORTED",
+            "CREATE TABLE qdb.u (n INT, ts TIMESTAMP) PARTITIONED BY (bucket(2, n))",
+        ),
         ("SPARK_UNSUPPORTED", "CREATE TABLE qdb.u (n INT NOT NULL, ts TIMESTAMP)"),
         (
             "SPARK_UNSUPPORTED",

@@ -45,7 +45,12 @@ WRONG_QUERIES: dict[str, tuple[dict[str, str | None], list[str], str, list[str]]
         "CONFIG_CONFLICT",
         ["token", "username"],
     ),
-    "no timestamp": ({"timestamp": None, "create_table": "off"}, [], "CONFIG_MISSING", ["server_timestamp=on"]),
+    "no timestamp": (
+        {"timestamp": None, "create_table": "off"},
+        [],
+        "CONFIG_MISSING",
+        ["server_timestamp=on"],
+    ),
     "a missing column": ({"symbols": "nam"}, [], "CONFIG_INVALID_VALUE", ["'nam'", "'name'"]),
     "a missing timestamp": ({"timestamp": "time"}, [], "CONFIG_INVALID_VALUE", ["'time'"]),
     "float as timestamp": (

@@ -132,7 +132,9 @@ def test_errors_concern_only_their_failure(spark, server, table):
     session.conf.set("spark.sql.catalog.qdb", "org.questdbsf.spark.QuestDbCatalog")
     session.conf.set("spark.sql.catalog.qdb.addr", server.addr)
     with pytest.raises(Exception, match=r"Cannot partition by bucket\(4, sym\)\."):
-        session.sql("CREATE TABLE qdb.u (ts TIMESTAMP, sym STRING) PARTITIONED BY (days(ts), bucket(4, sym))")
+        session.sql(
+            "CREATE TABLE qdb.u (ts TIMESTAMP, sym STRING) PARTITIONED BY (days(ts), bucket(4, sym))"
+        )
     rows = session.range(1).selectExpr(TS, "DATE '2026-10-25' AS day")
     rows.writeTo(f"qdb.{table}_days").create()
     with pytest.raises(Exception, match="day = DATE '2026-10-26'"):

@@ -23,7 +23,9 @@ def name(spark, server, table):
 
 
 def designated(server, table):
-    return server.sql(f"SELECT designatedTimestamp FROM tables() WHERE table_name = '{table}'")[0][0]
+    return server.sql(f"SELECT designatedTimestamp FROM tables() WHERE table_name = '{table}'")[0][
+        0
+    ]
 
 
 def quotes(spark, *rows):
@@ -68,7 +70,9 @@ def test_a_stream_creates_its_table_once(spark, server, table, tmp_path, each_ba
         writer = stream.writeStream.foreachBatch(
             lambda batch, _: batch.write.save(None, "questdb-sf", "append", **options)
         )
-        return finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "cp")))
+        return finish(
+            writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "cp"))
+        )
 
     run()
     assert designated(server, table) == "ts"
@@ -84,7 +88,9 @@ def test_a_stream_creates_its_table_once(spark, server, table, tmp_path, each_ba
 @pytest.mark.parametrize(
     ("columns", "expected"), [(["k", "day"], [2, 3, 5, 10, 40]), (["k"], [5, 10, 40])]
 )
-def test_a_dynamic_overwrite_replaces_its_combinations(spark, server, table, name, columns, expected):
+def test_a_dynamic_overwrite_replaces_its_combinations(
+    spark, server, table, name, columns, expected
+):
     spark.conf.set(MODE, "dynamic")
     quotes(spark, *OLD).write.save(table, "questdb-sf", "overwrite", columns, addr=server.addr)
     quotes(spark, *NEW).write.saveAsTable(name, mode="overwrite", partitionBy=columns)
@@ -100,7 +106,9 @@ def test_a_dynamic_overwrite_replaces_its_combinations(spark, server, table, nam
 
 def test_a_named_timestamp_keeps_the_other_days(spark, name):
     def save(*rows, **more):
-        writer = quotes(spark, *rows).write.options(timestamp="ts", partitionOverwriteMode="dynamic")
+        writer = quotes(spark, *rows).write.options(
+            timestamp="ts", partitionOverwriteMode="dynamic"
+        )
         writer.saveAsTable(name, mode="overwrite", partitionBy="k", **more)
 
     save(*OLD)

@@ -216,8 +216,9 @@ class OptionFields:
     """
 
     create_table: bool | None = None
-    """Create the table before the first write if it does not exist, using partition_by, ttl and
-    dedup_keys. Default: off.
+    """Create the table at the start if it does not exist, using partition_by, ttl and
+    dedup_keys. A table that a stream has already written is created again only if you set this
+    option to on yourself. Default: on.
     """
 
     partition_by: (
@@ -236,26 +237,28 @@ class OptionFields:
         | None
     ) = None
     """Partition size of a table that the connector creates. Partitions of minutes require
-    QuestDB 10.3. Only with create_table or on_missing_table=create. Default: DAY.
+    QuestDB 10.3. Default: DAY.
+    """
+
+    partition_columns: str | Sequence[str] | None = None
+    """Partition columns of a table that the connector creates, by which a dynamic overwrite
+    replaces rows. partitionBy and PARTITIONED BY set this option, except in a stream with
+    start(), for which Spark does not pass them on.
     """
 
     ttl: str | None = None
-    """Time to live (retention period) of a table that the connector creates, such as 30 DAYS.
-    Only with create_table or on_missing_table=create.
-    """
+    """Time to live (retention period) of a table that the connector creates, such as 30 DAYS."""
 
     dedup_keys: str | Sequence[str] | None = None
     """Deduplication keys (DEDUP UPSERT KEYS) of a table that the connector creates, in addition
     to the designated timestamp. An existing table must have the same keys. Default: update_keys.
-    Only with create_table or on_missing_table=create.
     """
 
     on_missing_table: Literal["fail", "create"] | None = None
     """What to do if the table is missing at startup or is dropped while the query runs. fail:
     fail the query, even if the connector cannot look the table up through SQL. create: create
     the table as configured. If in-flight rows made the server recreate the table without
-    deduplication keys, the connector enables dedup_keys on it. Default: create with
-    create_table=on, otherwise fail.
+    deduplication keys, the connector enables dedup_keys on it. By default, create_table decides.
     """
 
     new_columns: Literal["add", "error"] | None = None
@@ -270,8 +273,8 @@ class OptionFields:
 
     allow_truncate: bool | None = None
     """Allow overwrites and deletes to remove rows from the table. Old rows are removed only
-    after the server has applied all new rows. In the catalog, the default is on. Batch writes
-    only. Default: off.
+    after the server has applied all new rows. Set it to off to reject them. Batch writes only.
+    Default: on.
     """
 
     partition_overwrite_mode: Literal["static", "dynamic"] | None = None
