@@ -139,6 +139,24 @@ def test_a_merge_has_one_clock_and_reads_only_its_keys(spark, server, table):
     assert since == until
 
 
+def test_a_table_without_a_time_is_merged_by_its_keys(spark, server, table):
+    name = Target(spark, server, table).name + "_keys"
+    spark.sql(
+        f"CREATE TABLE {name} (k STRING, since DATE) TBLPROPERTIES (timestamp 'none', dedup_keys 'k')"
+    )
+    for key in "dbca":
+        spark.sql(f"INSERT INTO {name} VALUES ('{key}', NULL)")
+    log = (spark.work / "spark.log").read_text(errors="replace")
+    spark.sql(
+        f"MERGE INTO {name} t USING (VALUES 'a', 'b', 'e' AS v(k)) s ON t.k = s.k"
+        " WHEN MATCHED AND s.k = 'a' THEN DELETE WHEN MATCHED THEN UPDATE SET since = '9999-12-31'"
+        " WHEN NOT MATCHED THEN INSERT (k) VALUES (s.k)"
+    )
+    rows = spark.sql(f"SELECT k, string(since) FROM {name}").collect()
+    assert dict(rows) == {"b": "9999-12-31", "c": None, "d": None, "e": None}
+    assert logged((spark.work / "spark.log").read_text(errors="replace")[len(log) :]) == []
+
+
 def test_an_update_keeps_each_other_value(spark, server, table, tmp_path):
     columns = (
         ", ns TIMESTAMP_NS, c CHAR, d DATE, ip IPV4, p DECIMAL(40, 2), g GEOHASH(3c), a DOUBLE[]"

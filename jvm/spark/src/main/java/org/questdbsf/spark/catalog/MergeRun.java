@@ -13,6 +13,7 @@ import org.apache.spark.sql.types.CharType;
 import org.apache.spark.sql.types.StructField;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
@@ -51,7 +52,7 @@ final class MergeRun implements Runnable {
     this.rejections = change.rejections();
     this.options = catalog.forWrite(table.name(), Map.of(), false);
     this.refreshOtherNames = refreshOtherNames;
-    if (read.designated().isEmpty()) {
+    if (read.designated().isEmpty() && !HiddenTime.isConstantIn(table)) {
       throw rejections.of(
           "its timestamp is the server's time, which Spark cannot write back",
           "Copy the rows to a table with a timestamp of their own.");
@@ -62,7 +63,7 @@ final class MergeRun implements Runnable {
           "Send those rows with questdb-sf slots drain, and use a second catalog without sf_dir.");
     }
     if (change.deletes()) {
-      OptionRules.checkOverwrite(Insertion.byDefault(options, SfOption.ALLOW_TRUNCATE, "on"));
+      OptionRules.checkOverwrite(options);
     }
     for (String column : read.shiftableColumns()) {
       if (change.changesStoredRows() && table.dedupKeys().contains(column)) {
@@ -155,7 +156,7 @@ final class MergeRun implements Runnable {
 
   @SuppressWarnings("deprecation")
   private RowChange.Columns columns() {
-    String time = read.designated().orElseThrow().name();
+    String time = table.designated().orElseThrow();
     Map<String, SfOption> nullRules =
         Map.of(
             "BOOLEAN", SfOption.NULLS_BOOLEAN,

@@ -96,8 +96,9 @@ record MergeSink(
       options = options.with(SfOption.COLUMN_TYPES, localColumns());
     }
     return options
+        .forExistingTable()
         .with(SfOption.ATOMIC, "on")
-        .with(SfOption.TIMESTAMP, read.designated().orElseThrow().name())
+        .with(SfOption.TIMESTAMP, read.described().designated().orElseThrow())
         .with(SfOption.NEW_COLUMNS, "error")
         .with(SfOption.NULLS_CHAR, "zero") // a read shows that CHAR as null
         .owning(Set.of()); // the user has set none for this write, so none is warned of

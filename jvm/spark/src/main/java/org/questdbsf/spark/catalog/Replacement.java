@@ -17,7 +17,6 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.state.WriteFailure;
 import org.questdbsf.spark.ui.QuestDbTab;
@@ -96,7 +95,7 @@ final class Replacement {
   private static StagedWrite removing(
       CatalogOptions catalog, TableDescription table, Map<String, String> given, Replaced rows) {
     SfOptions options = catalog.forWrite(table.name(), given, false);
-    OptionRules.checkOverwrite(Insertion.byDefault(options, SfOption.ALLOW_TRUNCATE, "on"));
+    OptionRules.checkOverwrite(options);
     return new StagedWrite(catalog.connection(), table.name(), rows, catalog.patienceMillis(given))
         .allowingForViews(options.allowed());
   }

@@ -353,8 +353,10 @@ public record LaneSettings(
 
   /** The requirements on a table for these rows. */
   public TableSpec table(String name) {
+    // The driver has checked the keys of a staged write's own table.
+    SfOptions required = staged == null ? options : options.without(SfOption.DEDUP_KEYS);
     return SenderSettings.table(
-        options, plan, name, onMissing, staged == null ? null : staged.ttl());
+        required, plan, name, onMissing, staged == null ? null : staged.ttl());
   }
 
   @Override

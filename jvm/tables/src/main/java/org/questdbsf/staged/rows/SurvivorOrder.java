@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
@@ -54,6 +55,7 @@ public record SurvivorOrder(
     TimeRanges range = times.hull();
     boolean hasTies =
         table.dedupKeys().size() > 1
+            && !HiddenTime.isConstantIn(table) // its rows have no order
             && staging.columns().containsKey(Numbering.COLUMN)
             && probe.anyRow(range, "this_time = last_time");
     boolean isAtRisk =
