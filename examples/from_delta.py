@@ -12,7 +12,7 @@ import argparse
 import os
 import sys
 
-from delta import configure_spark_with_delta_pip
+from delta import DeltaTable, configure_spark_with_delta_pip
 from pyspark.sql import DataFrame, SparkSession
 from pyspark.sql.functions import expr, lit
 
@@ -40,7 +40,7 @@ server = {
 feed = (
     spark.readStream.format("delta")
     .option("readChangeFeed", "true")
-    # Versions are compared only within a batch, so no limit may split a commit of Delta.
+    # The first batch must be the whole snapshot, to show which rows are gone.
     .option("maxFilesPerTrigger", 2**31 - 1)
     .load(arguments.source)
 )
@@ -75,6 +75,17 @@ def added_column(name: str) -> str:
 
 
 deleted, change = added_column("deleted"), added_column("change")
+if change in copy_columns:
+    # The copy's rows would win over those of a source whose versions have begun again.
+    (copied,) = read(table=table).selectExpr(f"max({change})").collect()[0]
+    latest = DeltaTable.forPath(spark, arguments.source).history(1).collect()[0].version
+    if copied is not None and copied // 2 > latest:
+        sys.exit(
+            f"The table '{table}' has rows of version {copied // 2}, but the source is at version "
+            f"{latest}, so it was recreated or is another table. Nothing was written. Rename or drop "
+            "that table in QuestDB, and run the job with a new checkpoint to copy the source again."
+        )
+
 changes = (
     # An update deletes the old row and inserts the new one. If it changes ts or id, the two have
     # different keys, and the old one stays marked. Otherwise the new one wins by its odd version.

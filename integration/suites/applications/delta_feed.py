@@ -76,10 +76,10 @@ def change_columns_and_checkpoints(spark: Any, source: str, checkpoints: Path) -
         assert sorted(live) == sorted(expected.collect())
         assert len(live) == rows
 
-    def assert_rejected(checkpoint: str, table: str, reason: str) -> None:
+    def assert_rejected(checkpoint: str, table: str, reason: str, path: str = source) -> None:
         before, message = sorted(stored(table).collect()), ""
         try:
-            run_example(source, str(checkpoints / checkpoint), table)
+            run_example(path, str(checkpoints / checkpoint), table)
         except SystemExit as error:
             message = str(error)
         assert reason in message
@@ -105,6 +105,13 @@ def change_columns_and_checkpoints(spark: Any, source: str, checkpoints: Path) -
     assert_copied("2", 20)
     spark.sql(f"DELETE FROM {delta}")
     assert_copied("3", 0)
+
+    recreated = f"{source}_again"
+    spark.sql(
+        f"CREATE TABLE delta.`{recreated}` USING delta TBLPROPERTIES (delta.enableChangeDataFeed = true) "
+        f"AS SELECT * FROM {delta}"
+    )
+    assert_rejected("again", "orders", "it was recreated", recreated)
 
     spark.sql(f"ALTER TABLE {delta} ADD COLUMN SF_CHANGE INT")
     assert_rejected("4", "orders", "both change and sf_change")

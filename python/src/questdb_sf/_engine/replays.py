@@ -76,12 +76,15 @@ class RowReplay(_Program):
     def __init__(self, server: str) -> None:
         super().__init__("ReplayCommand", server)
 
-    def send(self, lines: Sequence[str]) -> list[str | None]:
-        """Sends a batch and waits for the server. Returns for each line why it was not sent, or None."""
+    def send(self, lines: Sequence[str]) -> tuple[list[str | None], int]:
+        """Sends a batch and waits for the server.
+
+        Returns for each line why it was not sent, or None, and the number of outdated rows.
+        """
         answer = self._ask(line.encode() for line in lines)
         if answer is None:
-            return [f"{self._why_ended()}; the server may have stored the row"] * len(lines)
-        return list(answer)
+            return [f"{self._why_ended()}; the server may have stored the row"] * len(lines), 0
+        return answer[:-1], answer[-1]
 
 
 class FrameReplay(_Program):
@@ -95,13 +98,15 @@ class FrameReplay(_Program):
         self._units = units
         self._error: str | None = None
 
-    def send(self, frames: Sequence[bytes], tables: Mapping[str, bool]) -> dict[str, Any]:
+    def send(self, frames: Sequence[bytes], tables: Mapping[str, bool], version: str | None) -> dict[str, Any]:
         """Sends a run and waits for the server. After an error it sends nothing, so that frames keep their order.
 
         :param tables: for each table, whether its frames were written with ``record_types=off``
+        :param version: the ``version_column`` of a single frame
         """
         if self._error is None:
-            head = (sorted(tables), [name for name in tables if tables[name]], self._units)
+            options = {**self._units, "version_column": version}
+            head = (sorted(tables), [name for name in tables if tables[name]], options)
             lines = [*(json.dumps(part).encode() for part in head), *map(base64.b64encode, frames)]
             report: dict[str, Any] | None = self._ask(lines)
             if report is not None:

@@ -113,11 +113,12 @@ def replay_letters(options: argparse.Namespace) -> int:
 def _outcome_json(outcome: dead_letters.Replay, left: Iterable[str]) -> Iterator[str]:
     yield f'{{"file": {json.dumps(outcome.file)}, "sent": {outcome.sent}, "left": '
     yield from _json_array([json.dumps(why)] for why in left)
-    yield f', "repeated": {outcome.repeated}}}'
+    yield f', "repeated": {outcome.repeated}, "outdated": {outcome.outdated}}}'
 
 
 def _say_outcome(outcome: dead_letters.Replay, left: Iterable[str]) -> None:
     repeated = f"; {outcome.repeated} were sent before" if outcome.repeated else ""
-    say(f"{Path(outcome.file).name}: {outcome.sent} rows sent{repeated}")
+    outdated = f", of which {outcome.outdated} were outdated" if outcome.outdated else ""
+    say(f"{Path(outcome.file).name}: {outcome.sent} rows sent{outdated}{repeated}")
     for why in left:
         say(f"    not sent: {why}")

@@ -48,6 +48,7 @@ _REASON = re.compile(
     re.DOTALL,
 )
 _REFUSED_AT = "\nRefused at "
+_VERSION = "\nVersion column: "
 _WITHOUT_RECORD = re.compile(r", policy \w+: (\(record_types=off\) )?")
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 
@@ -95,6 +96,8 @@ class Replay:
     """A line for each row, or for the frame, that was not sent: which, and why."""
     repeated: int = 0
     """Rows that were not sent, because a replay has sent the same letters before."""
+    outdated: int = 0
+    """Sent rows that were skipped, because the stored row has a higher value in ``version_column``."""
 
 
 _Outcome = tuple[Replay, Iterable[str]]
@@ -192,7 +195,12 @@ def _dated(file: File) -> tuple[datetime, DeadLetter]:
 
 
 def _refused_at(frame: File, default: datetime) -> datetime:
-    return _instant(_refusal_text(frame).partition(_REFUSED_AT)[2], default)
+    return _instant(_refusal_text(frame).partition(_REFUSED_AT)[2].partition(_VERSION)[0].strip(), default)
+
+
+def _version_column(frame: File) -> str | None:
+    """It follows the time of the refusal, so no text of a rejected value can pass for it."""
+    return _refusal_text(frame).rpartition(_REFUSED_AT)[2].partition(_VERSION)[2] or None
 
 
 def _instant(text: str, default: datetime) -> datetime:
@@ -413,7 +421,9 @@ def _replay_rows(
                 done.append(entry)
         outcome.repeated += len(batch) - len(new)
         requests = [_request(text, line, flags) for _, text, line, _ in new]
-        for (position, _, line, entry), why in zip(new, engine.send(requests), strict=True):
+        reasons, outdated = engine.send(requests)
+        outcome.outdated += outdated
+        for (position, _, line, entry), why in zip(new, reasons, strict=True):
             if why is None:
                 outcome.sent += 1
                 done.append(entry)
@@ -463,8 +473,12 @@ class _Run:
     without_record: dict[str, bool] = field(default_factory=dict)
     size: int = 0
     rows: int = 0
+    version: str | None = None
+    """The ``version_column`` of a frame that is alone in its run."""
 
-    def takes(self, letter: DeadLetter, off: bool) -> bool:
+    def takes(self, letter: DeadLetter, off: bool, version: str | None) -> bool:
+        if self.letters and (version or self.version):
+            return False
         own = {name.lower() for name in letter.tables}
         agrees = all(was == off for name, was in self.without_record.items() if name.lower() in own)
         is_full = (
@@ -509,10 +523,12 @@ def _replay_frames(
             else:
                 policy = _WITHOUT_RECORD.search(_explained(letter).reason)
                 off = bool(policy and policy[1])
-                if not run.takes(letter, off):
+                version = _version_column(letter.file) or flags.get("version_column")
+                if not run.takes(letter, off, version):
                     yield from _send_run(run, engine, sent, check)
                     run = _Run()
                 run.add(letter, frame, off)
+                run.version = version
         if run.letters:
             yield from _send_run(run, engine, sent, check)
 
@@ -522,7 +538,7 @@ def _send_run(
 ) -> list[Replay]:
     """Rows that are refused again stay."""
     check()
-    report = engine.send(run.frames, run.without_record)
+    report = engine.send(run.frames, run.without_record, run.version)
     refused: list[list[_Part]] = [[] for _ in run.letters]
     for part in report["refused"]:
         reason = part["reason"].strip().partition(_REFUSED_AT)[0]
@@ -535,7 +551,8 @@ def _send_run(
         else:
             if sent and not refused[fsn]:
                 sent.record([_sent.Entry(letter.file.name)])
-            outcomes.append(_keep_refused(letter, refused[fsn]))
+            outcome = _keep_refused(letter, refused[fsn])
+            outcomes.append(replace(outcome, outdated=report["outdated"]))
     return outcomes
 
 
@@ -554,6 +571,8 @@ def _keep_refused(letter: DeadLetter, refused: list[_Part]) -> Replay:
         first = ""
         if refused:
             first = f"{_REFUSED_AT}{_refused_at(letter.file, letter.at):%Y-%m-%dT%H:%M:%S.%fZ}"
+            if version := _version_column(letter.file):
+                first += _VERSION + version
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")

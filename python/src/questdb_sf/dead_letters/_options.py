@@ -13,6 +13,7 @@ _TAKEN: dict[str, tuple[str, ...]] = {
     "json_formats": (),
     "decimals_double": (),
     "timestamp_units": (),
+    "version_column": (),
     "timestamp_unit": ("s", "ms", "us", "ns"),
     "time_precision": ("exact", "truncate"),
     "sentinel_values": ("error", "null"),

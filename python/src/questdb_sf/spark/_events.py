@@ -102,6 +102,11 @@ class WriteSummary:
         return self.counters.possible_duplicates
 
     @property
+    def rows_outdated(self) -> int:
+        """How many of the rows were skipped, because the stored row has a higher value in ``version_column``."""
+        return self.counters.rows_outdated
+
+    @property
     def rows_per_second(self) -> float:
         """Throughput, measured from before the first task to the end."""
         return self.rows / max(self.seconds, 0.001)

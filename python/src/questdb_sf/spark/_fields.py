@@ -310,9 +310,9 @@ class OptionFields:
     """
 
     version_column: str | None = None
-    """Column that decides which row is kept if several rows of one batch have the same
-    deduplication keys. The highest value wins. Spark shuffles and sorts the batch. Requires a
-    table with deduplication keys, and cannot be combined with commit_on=store.
+    """Column that decides which row is kept if several rows have the same deduplication keys.
+    The highest value wins, and an append skips a row if the stored row has a higher one. Spark
+    shuffles and sorts the batch. Requires a table with deduplication keys, and commit_on=ack.
     """
 
     exactly_once: bool | None = None
@@ -658,6 +658,11 @@ class MetricFields:
     rows_dropped: int = 0
     """Rows sent to the dead-letter queue (dead_letter_dir), or discarded because they were older
     than the table's TTL. (rows)
+    """
+
+    rows_outdated: int = 0
+    """Rows that were skipped because the stored row with the same deduplication keys has a
+    higher value in version_column. They are included in rows_written. (rows)
     """
 
     rows_offered: int = 0

@@ -1,5 +1,7 @@
 package org.questdbsf.command;
 
+import org.questdbsf.deadletter.ReplayStaging;
+import org.questdbsf.qwp.frame.FramePeek;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -43,10 +45,10 @@ import org.questdbsf.slot.log.SegmentRing;
  * <p>Standard input has runs of frames, each ended by an empty line. The first line of a run is a
  * JSON array of the tables that the frames are checked against, and the second one of those whose
  * frames were written with {@code record_types=off}. The third is an object for {@link
- * ReplayOptions}, with the units of times. Each other line is a frame in base64 that carries all
+ * ReplayOptions}, with the units of times. If it has a {@code version_column}, the run is one frame, whose outdated rows are skipped. Each other line is a frame in base64 that carries all
  * its symbols. FSNs count from 0 in each run.
  *
- * <p>The answer to a run is a line with a JSON object with {@code acked_fsn}, {@code error} and
+ * <p>The answer to a run is a line with a JSON object with {@code acked_fsn}, {@code outdated}, {@code error} and
  * {@code refused}, which lists the dropped parts with {@code fsn}, {@code frame} and {@code
  * reason}. The caller keeps each letter until it has the answer, so the parts need no file here.
  */
@@ -64,6 +66,11 @@ public final class FramesCommand {
   private final Queue<byte[]> frames = new ArrayDeque<>();
   private final Map<Part, String> reasons = new LinkedHashMap<>();
   private long acked = -1;
+  private long outdated;
+  private long refusedRows;
+
+  /** Null unless the frame goes to a staging table. */
+  private String stagingTable;
 
   private FramesCommand(Queue<String> run) throws MalformedJsonException {
     List<?> names = (List<?>) JsonReader.read(run.remove());
@@ -98,7 +105,12 @@ public final class FramesCommand {
     String error = null;
     try {
       String server = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
-      send(DrainCommand.config(server, FramesCommand::useMemory));
+      SenderConfig config = DrainCommand.config(server, FramesCommand::useMemory);
+      if (units.get("version_column") instanceof String version) {
+        upsertNewest(config, version);
+      } else {
+        send(config, tables);
+      }
     } catch (SfException e) {
       error = e.getMessage();
     }
@@ -115,7 +127,24 @@ public final class FramesCommand {
     keys.remove(ConnectKey.SF_SYNC_INTERVAL_MILLIS);
   }
 
-  private void send(SenderConfig config) throws InterruptedException {
+  /** A frame has the rows of each key in the order of their versions, so it needs no numbers. */
+  private void upsertNewest(SenderConfig config, String version) throws InterruptedException {
+    byte[] frame = frames.remove();
+    FramePeek peek = FramePeek.at(frame, 0, frame.length);
+    TableSpec target = tables.get(0);
+    try (ReplayStaging staging =
+        ReplayStaging.factory()
+            .open(config.connectSettings(), target.table(), version, /* isNumbered= */ false)) {
+      stagingTable = staging.table();
+      frames.add(peek.withTable(stagingTable));
+      send(config, List.of(existing(stagingTable).with(target.rules())));
+      acked = -1; // until the commit
+      outdated = staging.commit(peek.rows(), refusedRows);
+      acked = 0;
+    }
+  }
+
+  private void send(SenderConfig config, List<TableSpec> destinations) throws InterruptedException {
     var check =
         new TableCheck(new SqlOverHttp(config.connectSettings(), context), new SuspendedTables());
     var options = new ReplayOptions(units);
@@ -125,7 +154,7 @@ public final class FramesCommand {
       frames.forEach(
           frame -> options.unknownNames().checkFrame(frame, rules, config.connectSettings()));
     }
-    for (TableSpec table : tables) {
+    for (TableSpec table : destinations) {
       check.require(table.with(options.amend(table.rules())).ignoringRecord(!config.recordTypes()));
     }
     var builder = new Delivery.Builder(config).name("replay").admission(check);
@@ -158,15 +187,21 @@ public final class FramesCommand {
 
   /** A part that is refused again after a reconnect is kept once. */
   private synchronized String keep(String sender, long fsn, byte[] frame, SenderError error) {
-    var part = new Part(fsn, Base64.getEncoder().encodeToString(frame));
-    reasons.put(part, LocalDeadLetters.explanation(error));
+    byte[] kept = frame;
+    String reason = LocalDeadLetters.explanation(error);
+    if (stagingTable != null) {
+      kept = FramePeek.at(frame, 0, frame.length).withTable(tables.get(0).table());
+      reason = reason.replace(stagingTable, tables.get(0).table());
+    }
+    if (reasons.put(new Part(fsn, Base64.getEncoder().encodeToString(kept)), reason) == null) {
+      refusedRows += error.rows();
+    }
     return "the answer of " + sender;
   }
 
   private synchronized void answer(String error, PrintStream out) {
     out.printf(
-        "{\"acked_fsn\": %s, \"error\": %s, \"refused\": [",
-        acked, error == null ? "null" : JsonString.quote(error));
+        "{\"acked_fsn\": %s, \"outdated\": %s, \"error\": %s, \"refused\": [", acked, outdated, error == null ? "null" : JsonString.quote(error));
     String separator = "";
     for (var refused : reasons.entrySet()) {
       out.print(separator + json(refused.getKey(), refused.getValue()));

@@ -18,7 +18,7 @@ import org.questdbsf.net.JsonString;
  * <p>Each line is a JSON array of two objects: the operator's flags ({@code table}, {@code
  * timestamp}, {@code table_column}, and the options that {@code ReplayOptions} reads) and a line of
  * a dead-letter file. An empty line ends a batch. The answer to a batch is one line with a JSON
- * array: for each row null if the server has acknowledged it, or else why it was not sent.
+ * array: for each row null if the server has acknowledged it, or else why it was not sent. Its last element counts the outdated rows.
  */
 public final class ReplayCommand {
   private ReplayCommand() {}
@@ -31,7 +31,7 @@ public final class ReplayCommand {
       List<String> batch = new ArrayList<>();
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         if (line.isEmpty()) {
-          out.println(json(replay.send(batch)));
+          out.println(json(replay.send(batch), replay.outdated()));
           batch.clear();
         } else {
           batch.add(line);
@@ -40,11 +40,11 @@ public final class ReplayCommand {
     }
   }
 
-  private static String json(String[] reasons) {
+  private static String json(String[] reasons, long outdated) {
     StringJoiner json = new StringJoiner(",", "[", "]");
     for (String reason : reasons) {
       json.add(reason == null ? "null" : JsonString.quote(reason));
     }
-    return json.toString();
+    return json.add(Long.toString(outdated)).toString();
   }
 }

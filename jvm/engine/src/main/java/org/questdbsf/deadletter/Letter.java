@@ -17,6 +17,7 @@ import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
  *
  * @param index its place in the batch
  * @param timestamp the field that holds the designated timestamp, or null
+ * @param version the field that is compared with the stored row, or null
  * @param recordsOptions whether the line has the options of its write; the oldest lines do not
  * @param fields the values that go to the table, by name
  * @param types the kind of each field; empty in older lines
@@ -26,8 +27,7 @@ import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 record Letter(
     int index,
     String table,
-    String timestamp,
-    boolean recordsOptions,
+    String timestamp, String version, boolean recordsOptions,
     Map<String, Object> fields,
     Map<String, String> types,
     ConversionRules rules,
@@ -86,10 +86,11 @@ record Letter(
     if (!((rowNamesIt ? ofRow : flags.get("table")) instanceof String table)) {
       throw invalid("the line names no table; name it with --table NAME");
     }
-    return new Letter(
-        index,
-        table,
-        option("timestamp", flags, line),
+    String timestamp = option("timestamp", flags, line);
+    String version = option("version_column", flags, line);
+    return new Letter(index, table, timestamp,
+        version == null || version.equalsIgnoreCase(timestamp) ? null : version, // that is a key
+
         line.containsKey("timestamp"),
         fields,
         types,

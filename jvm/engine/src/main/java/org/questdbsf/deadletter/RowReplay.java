@@ -1,5 +1,6 @@
 package org.questdbsf.deadletter;
 
+import org.questdbsf.qwp.QwpType;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -39,7 +40,7 @@ public final class RowReplay implements AutoCloseable {
       Set.of(Category.SCHEMA_MISMATCH, Category.PARSE_ERROR);
 
   /** Letters that can share a frame. */
-  private record Group(String table, boolean hasTime) {}
+  private record Group(String table, boolean hasTime, String version) {}
 
   private final SenderConfig config;
   private final SqlOverHttp sql;
@@ -49,6 +50,7 @@ public final class RowReplay implements AutoCloseable {
   private TableCheck admission;
   private String outage; // once set, nothing more is sent
   private String[] reasons;
+  private long outdated;
 
   public RowReplay(String connectString) {
     Map<ConnectKey, String> keys = new EnumMap<>(ConnectString.parse(connectString));
@@ -65,13 +67,14 @@ public final class RowReplay implements AutoCloseable {
   /** Returns for each line why it was not sent, or null if the server has acknowledged it. */
   public String[] send(List<String> lines) throws InterruptedException {
     reasons = new String[lines.size()];
+    outdated = 0;
     Map<Group, List<Letter>> groups = new LinkedHashMap<>();
     for (int i = 0; i < lines.size(); i++) {
       try {
         List<Letter> rows = Letter.parse(i, lines.get(i), !config.recordTypes());
         for (Letter letter : rows.size() > 1 && !allFit(rows) ? List.<Letter>of() : rows) {
           LetterEncoder table = table(letter.table());
-          Group group = new Group(table.name(), table.hasTime(letter));
+          Group group = new Group(table.name(), table.hasTime(letter), letter.version());
           groups.computeIfAbsent(group, key -> new ArrayList<>()).add(letter);
         }
       } catch (SfException e) {
@@ -82,6 +85,11 @@ public final class RowReplay implements AutoCloseable {
       send(group.getKey().table(), group.getValue());
     }
     return reasons;
+  }
+
+  /** How many rows of the last {@link #send} were skipped, because the table has newer versions. */
+  public long outdated() {
+    return outdated;
   }
 
   /** A line stays if one of its rows is refused, so none of them may be sent then. */
@@ -183,8 +191,37 @@ public final class RowReplay implements AutoCloseable {
     if (fitting.size() > sender.frameRows()
         || fitting.size() > 1 && sender.frameBytes(block) > sender.frameBytes()) {
       sendHalves(name, fitting);
+    } else if (!fitting.isEmpty() && fitting.get(0).version() != null) {
+      upsertNewest(name, fitting);
     } else if (!fitting.isEmpty()) {
       publish(block, fitting);
+    }
+  }
+
+  /** A failure leaves all these letters in their files. Sending them again is idempotent. */
+  private void upsertNewest(String name, List<Letter> letters) throws InterruptedException {
+    try (ReplayStaging staging =
+        ReplayStaging.factory()
+            .open(config.connectSettings(), name, letters.get(0).version(), /* isNumbered= */ true)) {
+      try {
+        TableBlock block = sender.newBlock(staging.table());
+        for (Letter letter : letters) {
+          table(name).put(letter, block);
+          block.column(staging.numberColumn(), QwpType.LONG).putLong(block.rows());
+          block.endRow();
+        }
+        admission.require(TableSpec.builder(staging.table()).build().ignoringRecord(true));
+        if (!sender.awaitAcked(sender.publish(block), TIMEOUT_MILLIS)) {
+          outage = Escaping.message("no answer from the server: " + sender.state().cause());
+          refuse(letters, outage);
+          return;
+        }
+      } finally {
+        close(); // the server cannot free a table that a connection has written to
+      }
+      outdated += staging.commit(letters.size(), /* dropped= */ 0);
+    } catch (SfException e) {
+      refuse(letters, e.detail());
     }
   }
 

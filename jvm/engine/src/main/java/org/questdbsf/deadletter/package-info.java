@@ -10,6 +10,8 @@
  * matches their fields with a table's columns and keys; {@link org.questdbsf.deadletter.JsonValues}
  * gives each value to {@link org.questdbsf.convert.ColumnConverter}.
  *
+ * <p>Rows with a version go through a {@link org.questdbsf.deadletter.ReplayStaging}.
+ *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list).
  */
 @org.questdbsf.Internal

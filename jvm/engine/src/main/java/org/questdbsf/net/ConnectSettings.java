@@ -102,6 +102,11 @@ public record ConnectSettings(
         route);
   }
 
+  /** Returns these settings for one of their endpoints. */
+  public ConnectSettings on(Endpoint host) {
+    return new ConnectSettings(List.of(host), tls, tlsSettings, credentials, connectTimeoutMillis, authTimeoutMillis, tiers, clientId, sqlPath, route);
+  }
+
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */
   public ConnectSettings withOtherScheme() {
     return new ConnectSettings(

@@ -125,7 +125,7 @@ public final class MarkerTables {
       if (!hasTtl.containsKey(table)) {
         create(table);
       } else if (!hasTtl.get(table)) { // the server has created it from a marker
-        runIfPossible(statement("ALTER TABLE %s SET", table) + ttl(table));
+        runIfPossible(db, statement("ALTER TABLE %s SET", table) + ttl(table));
       }
     }
     for (WalMetadata.Status status :
@@ -136,7 +136,7 @@ public final class MarkerTables {
       }
     }
     for (String table : hasTtl.keySet()) {
-      dropIfOutdated(table);
+      dropIfOutdated(db, table);
     }
     known.prepared = prepared;
   }
@@ -153,7 +153,7 @@ public final class MarkerTables {
   }
 
   private long askRowLimit() throws SqlFailure, InterruptedException {
-    return runIfPossible(
+    return runIfPossible(db, 
             "SELECT value FROM (SHOW PARAMETERS) WHERE property_path = 'qwp.max.uncommitted.rows'")
         .stream()
         .map(row -> String.valueOf(row.get(0)).replace("_", ""))
@@ -163,7 +163,7 @@ public final class MarkerTables {
         .orElse(USUAL_ROW_LIMIT);
   }
 
-  private List<List<Object>> runIfPossible(String statement)
+  private static List<List<Object>> runIfPossible(StagingSql db, String statement)
       throws SqlFailure, InterruptedException {
     try {
       return db.rows(statement);
@@ -177,7 +177,7 @@ public final class MarkerTables {
   }
 
   private void resume(String table) throws SqlFailure, InterruptedException {
-    runIfPossible(statement("ALTER TABLE %s RESUME WAL", table));
+    runIfPossible(db, statement("ALTER TABLE %s RESUME WAL", table));
   }
 
   private String ttl(String table) {
@@ -201,14 +201,21 @@ public final class MarkerTables {
     }
   }
 
-  private void dropIfOutdated(String table) throws SqlFailure, InterruptedException {
+  /** Drops the staging tables that killed writes have left, for a write that needs no markers. */
+  static void dropOutdatedStaging(StagingSql db) throws SqlFailure, InterruptedException {
+    for (String table : startingWith(db, PREFIX + "append_")) {
+      dropIfOutdated(db, table);
+    }
+  }
+
+  private static void dropIfOutdated(StagingSql db, String table) throws SqlFailure, InterruptedException {
     Matcher name = TEMPORARY.matcher(table);
     long limit = DOUBT_RETENTION.toMillis();
     if (name.matches() && db.nowMillis() / 1000 - Long.parseLong(name.group(1)) > limit / 1000) {
       long now = db.nowMicros();
-      for (List<Object> row : runIfPossible(WalMetadata.lastWriteMicrosSql(table))) {
+      for (List<Object> row : runIfPossible(db, WalMetadata.lastWriteMicrosSql(table))) {
         if (now - (Long) row.get(0) > 1000 * limit) {
-          runIfPossible(statement("DROP TABLE IF EXISTS %s", table));
+          runIfPossible(db, statement("DROP TABLE IF EXISTS %s", table));
         }
       }
     }

@@ -51,11 +51,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
   static StagedInsert plan(StagingSql db, StagedRows rows, TableDescription staging, String table)
       throws SqlFailure, InterruptedException {
     TableDescription target = db.require(table);
-    for (String column : StagedRows.columns(staging)) {
-      if (target.columnType(column).isEmpty()) {
-        db.addColumn(target.name(), column, staging.columns().get(column));
-      }
-    }
+    addMissingColumns(db, staging, target);
     boolean isApplied = Outcomes.awaitLogged(db, target.name());
     target = db.require(table);
     requireSameTypes(staging, target);
@@ -72,8 +68,19 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
     return new StagedInsert(rows, uncounted.witnesses, before, now);
   }
 
+  /** Returns whether the target has lacked a staged column. */
+  static boolean addMissingColumns(StagingSql db, TableDescription staging, TableDescription target)
+      throws SqlFailure, InterruptedException {
+    List<String> missing =
+        StagedRows.columns(staging).stream().filter(name -> target.columnType(name).isEmpty()).toList();
+    for (String column : missing) {
+      db.addColumn(target.name(), column, staging.columns().get(column));
+    }
+    return !missing.isEmpty();
+  }
+
   /** The server would cast values without a check. */
-  private static void requireSameTypes(TableDescription staging, TableDescription target) {
+  static void requireSameTypes(TableDescription staging, TableDescription target) {
     for (String column : StagedRows.columns(staging)) {
       String staged = staging.columns().get(column);
       String now = target.columnType(column).orElse(staged);

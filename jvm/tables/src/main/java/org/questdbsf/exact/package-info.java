@@ -12,6 +12,8 @@
  * AppendKey}, shares a {@code BatchHistory} with the other writes of a micro-batch, and leaves what
  * it cannot decide to the user, through {@code Alerts}.
  *
+ * <p>{@code VersionAppend} commits the held rows of a write with {@code version_column}.
+ *
  * <p>Must not depend on: Spark.
  */
 @org.questdbsf.Internal

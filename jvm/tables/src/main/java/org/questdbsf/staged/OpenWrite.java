@@ -1,5 +1,6 @@
 package org.questdbsf.staged;
 
+import org.questdbsf.staged.request.VersionColumn;
 import java.util.UUID;
 import org.questdbsf.staged.commit.MergeCommit;
 import org.questdbsf.staged.commit.Plan;
@@ -46,6 +47,11 @@ public final class OpenWrite {
   /** Makes an append fail if it would erase one of these values. */
   public void keep(KeptValues values) {
     staging.keep(values);
+  }
+
+  /** Makes an append leave out its outdated rows. */
+  public void compare(VersionColumn version) {
+    staging.compare(version);
   }
 
   /** Makes the commit reject different rows with equal deduplication keys. */

@@ -1,5 +1,8 @@
 package org.questdbsf.staged;
 
+import java.util.Set;
+import org.questdbsf.staged.commit.VersionUpsert;
+import org.questdbsf.staged.request.VersionColumn;
 import java.util.Collection;
 import java.util.Map;
 import org.questdbsf.net.sql.SqlFailure;
@@ -120,6 +123,18 @@ public final class PreparedWrite {
    */
   public PlannedWrite plan(Collection<String> columns, boolean timedByServer) {
     return new PlannedWrite(scope, /* defined= */ null, columns, timedByServer);
+  }
+
+  /** Appends the rows of a filled table, and closes the write; see {@link VersionUpsert#adopt}. */
+  public void upsertNewest(String filled, Set<Long> attempts, long fewestRows, VersionColumn version)
+      throws InterruptedException {
+    VersionUpsert upsert = new VersionUpsert(scope.context(), version);
+    scope.expectTables(true);
+    try {
+      scope.finish(() -> upsert.adopt(filled, attempts, fewestRows), TimeRanges::none);
+    } finally {
+      scope.close();
+    }
   }
 
   /** Deletes the rows that the condition names, and closes the write. */

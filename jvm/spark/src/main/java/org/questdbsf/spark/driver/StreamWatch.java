@@ -237,7 +237,7 @@ final class StreamWatch {
   /** See {@link RemovalCheck}. */
   void checkRemovals(WriteRun run, List<String> written) {
     try {
-      boolean hasMarkers = run.settings().holdsAllRows();
+      boolean hasMarkers = run.settings().holdsAllRows() && !run.settings().holdsVersions();
       if (removals != null && !run.replacesRows && !hasMarkers && !written.isEmpty()) {
         ConnectSettings settings = run.settings().config().connectSettings();
         removals.check(run.microBatch(context), settings, run.options().target(), written);

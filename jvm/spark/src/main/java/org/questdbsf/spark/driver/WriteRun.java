@@ -1,5 +1,8 @@
 package org.questdbsf.spark.driver;
 
+import java.util.function.LongConsumer;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.staged.request.VersionColumn;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -261,6 +264,13 @@ public final class WriteRun {
 
   public Optional<OmittedColumns> omitted() {
     return Optional.ofNullable(omitted);
+  }
+
+  /** The column that an append compares with the stored rows. It counts for this write. */
+  public Optional<VersionColumn> versionColumn() {
+    LongConsumer count =
+        rows -> post((driver, write) -> driver.counted(queryId(), SfMetric.ROWS_OUTDATED, rows));
+    return settings.plan().versionColumn(options()).map(name -> new VersionColumn(name, count));
   }
 
   /** A {@code foreachBatch} is checked in each micro-batch, and would crowd out other warnings. */

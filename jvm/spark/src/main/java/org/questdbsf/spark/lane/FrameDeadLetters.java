@@ -281,8 +281,10 @@ final class FrameDeadLetters {
         return besideSlots.store(slot, fsn, frame, error);
       }
       String name = fileName(run, slot, fsn, rows);
-      return DeadLetterFile.saveFrame(
-          run.deadLetterDir(), name, frame, LocalDeadLetters.explanation(error));
+      // A replay reads this line.
+      String version =
+          settings.plan().versionColumn(settings.options()).map("Version column: %s\n"::formatted).orElse("");
+      return DeadLetterFile.saveFrame(run.deadLetterDir(), name, frame, LocalDeadLetters.explanation(error) + version);
     };
   }
 

@@ -48,7 +48,7 @@ import org.slf4j.Logger;
  *   <li>The origin: {@code query_id}, {@code batch} (-1 in a batch write), {@code partition} and
  *       {@code row_number} (from 1).
  *   <li>The columns that hold the designated timestamp and the table's name: {@code timestamp} and
- *       {@code table_column}.
+ *       {@code table_column}. With that option, also {@code version_column}.
  *   <li>How a replay checks the values: {@code types}, {@code rules}, {@code ntz_zone} and {@code
  *       session_zone}. If these are absent, a replay infers the type from the JSON value and the
  *       target column.
@@ -213,6 +213,7 @@ public final class RowDeadLetters {
     line.put("partition", sourcePartition).put("row_number", rowNumber);
     line.put("timestamp", options.text(SfOption.TIMESTAMP).orElse(null));
     line.put("table_column", options.text(SfOption.TABLE_COLUMN).orElse(null));
+    options.text(SfOption.VERSION_COLUMN).ifPresent(name -> line.put("version_column", name));
     putReplayChecks(line);
     if (messages != null) {
       line.set("json", messages.layout(part));

@@ -268,10 +268,10 @@ public enum SfOption {
   VERSION_COLUMN(
       of(STRING),
       null,
-      "Column that decides which row is kept if several rows of one batch have the same"
-          + " deduplication keys. The highest value wins. Spark shuffles and sorts the batch."
-          + " Requires a table with deduplication keys, and cannot be combined with"
-          + " commit_on=store."),
+      "Column that decides which row is kept if several rows have the same deduplication keys. The"
+          + " highest value wins, and an append skips a row if the stored row has a higher one."
+          + " Spark shuffles and sorts the batch. Requires a table with deduplication keys, and"
+          + " commit_on=ack."),
   EXACTLY_ONCE(
       bool(),
       "off",

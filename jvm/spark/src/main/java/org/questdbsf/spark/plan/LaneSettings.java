@@ -149,12 +149,17 @@ public record LaneSettings(
 
   /** Whether tasks leave their rows to the driver, unless they find that their table has keys. */
   public boolean holdsRows() {
-    return staged == null && keys.isEmpty() && ExactWrites.apply(options);
+    return holdsVersions() || (staged == null && keys.isEmpty() && ExactWrites.apply(options));
+  }
+
+  /** Whether tasks leave all rows to the driver, which compares them with the stored versions. */
+  public boolean holdsVersions() {
+    return staged == null && plan.versionColumn(options).isPresent();
   }
 
   /** Whether the table is known to get no row before the driver commits. */
   public boolean holdsAllRows() {
-    return holdsRows() && times != null && !expectsKeys();
+    return holdsVersions() || (holdsRows() && times != null && !expectsKeys());
   }
 
   /**
@@ -164,8 +169,7 @@ public record LaneSettings(
    * @param segmentBytes enough for the largest frame
    */
   public LaneSettings forCommits(long segmentBytes) {
-    return new LaneSettings(
-        options
+ return new LaneSettings( (options.isSet(SfOption.SF_DIR) ? options.withoutSlots() : options)
             .with(SfOption.MAX_LANES, "4096")
             .with(SfOption.SF_MAX_SEGMENT_BYTES, Long.toString(segmentBytes)),
         config.with(ConnectKey.SF_MAX_TOTAL_BYTES, Long.toString(1L << 50)),

@@ -1,5 +1,7 @@
 package org.questdbsf.spark.plan;
 
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.SfOption;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -96,6 +98,16 @@ public record RowPlan(
     ColumnPlan time = designated == null ? null : change.apply(designated);
     return new RowPlan(
         table, tableOrdinal, time, columns.stream().map(change).toList(), skipped, textColumns);
+  }
+
+  /**
+   * The {@code version_column} that an append compares with the stored rows. The designated
+   * timestamp needs no comparison, because it is a key.
+   */
+  public Optional<String> versionColumn(SfOptions options) {
+    return options
+        .text(SfOption.VERSION_COLUMN)
+        .filter(name -> designated == null || !name.equalsIgnoreCase(designated.name()));
   }
 
   /** Lists the columns and their types in one line. */

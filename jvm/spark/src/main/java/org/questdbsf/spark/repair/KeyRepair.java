@@ -1,5 +1,6 @@
 package org.questdbsf.spark.repair;
 
+import org.questdbsf.spark.plan.FlatSchema;
 import java.util.List;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -97,7 +98,11 @@ final class KeyRepair {
           "Remove .replayed from the names in dead_letter_dir, repair, and replay those records"
               + " again as `questdb-sf manual losses` shows.");
     }
-    scratch.copy(missing);
+    new FlatSchema(options, rows.schema())
+        .options()
+        .text(SfOption.VERSION_COLUMN)
+        .filter(name -> table.columnType(name).isPresent())
+        .ifPresentOrElse(name -> scratch.copy(missing, name), () -> scratch.copy(missing));
   }
 
   /** Compares the keys, and those numbers and texts of a letter that Spark can convert. */

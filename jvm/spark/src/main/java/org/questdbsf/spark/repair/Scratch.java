@@ -112,8 +112,17 @@ final class Scratch implements AutoCloseable {
 
   /** Appends rows that were read from here to the repaired table, and waits for them. */
   void copy(Dataset<Row> rows) {
+    copy(rows, forCopy());
+  }
+
+  /** As {@link #copy(Dataset)}, but keeps the stored rows that have a higher version. */
+  void copy(Dataset<Row> rows, String versionColumn) {
+    copy(rows, forCopy().with(SfOption.VERSION_COLUMN, versionColumn));
+  }
+
+  private void copy(Dataset<Row> rows, SfOptions ofCopy) {
     io.warnOfRemovedRows(options); // first, since the rerun of a killed repair may find nothing
-    io.write(rows, SaveMode.Append, forCopy());
+    io.write(rows, SaveMode.Append, ofCopy);
     server.awaitApplied(table.name());
   }
 

@@ -89,6 +89,11 @@ public enum SfMetric {
       "rows in dead letters",
       "Rows sent to the dead-letter queue (dead_letter_dir), or discarded because"
           + " they were older than the table's TTL."),
+  ROWS_OUTDATED(
+      "rows",
+      Kind.COUNTER,
+      "Rows that were skipped because the stored row with the same deduplication keys has a higher"
+          + " value in version_column. They are included in rows_written."),
   ROWS_OFFERED(
       "rows",
       Kind.COUNTER,

@@ -39,12 +39,18 @@ public record WriteSummary(
     return Long.parseLong(metrics.getOrDefault(SfMetric.POSSIBLE_DUPLICATES.key(), "0"));
   }
 
+  /** How many of the rows were skipped for their version; see the metric {@code rows_outdated}. */
+  public long rowsOutdated() {
+    return Long.parseLong(metrics.getOrDefault(SfMetric.ROWS_OUTDATED.key(), "0"));
+  }
+
   /** Describes the write, as in {@code 1,000 rows, 16.2 KiB in 0.842 s, 1,187 rows/s}. */
   public String describe() {
     String rate = Amounts.count(rows * MILLIS / Math.max(1, millis));
     return "%s rows, %s in %s, %s rows/s"
             .formatted(Amounts.count(rows), Amounts.bytes(bytes), Amounts.seconds(millis), rate)
         + (rowsDropped == 0 ? "" : "; " + Amounts.count(rowsDropped) + " rows dropped")
+ + (rowsOutdated() == 0 ? "" : "; " + Amounts.count(rowsOutdated()) + " rows outdated")
         + (possibleDuplicates() == 0
             ? ""
             : "; " + Amounts.count(possibleDuplicates()) + " possible duplicates");
@@ -55,6 +61,7 @@ public record WriteSummary(
     json.put("batch", batch).put("rows", rows).put("bytes", bytes);
     json.put("rows_dropped", rowsDropped).put("millis", millis);
     json.put("possible_duplicates", possibleDuplicates());
+    json.put("rows_outdated", rowsOutdated());
     ObjectNode all = json.putObject("metrics");
     metrics.forEach(all::put);
     return json;

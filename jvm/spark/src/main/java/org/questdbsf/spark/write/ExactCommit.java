@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write;
 
+import org.questdbsf.exact.VersionAppend;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
@@ -38,8 +39,8 @@ import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /**
- * The driver's part of one exactly-once append or micro-batch: it tells the tasks to hold their
- * rows, and commits those with an {@link ExactAppend}. For any other write, it does nothing. Used
+ * The driver's part of one exactly-once append or micro-batch, or of one that compares versions: it
+ * tells the tasks to hold their rows, and commits those with an {@link ExactAppend} or a {@link VersionAppend}. For any other write, it does nothing. Used
  * by the thread that runs the write.
  */
 final class ExactCommit {
@@ -71,7 +72,7 @@ final class ExactCommit {
   /** Identifies the write. Call this before any wait, so that a checkpoint knows this release. */
   void identify() {
     SfOptions options = run.options();
-    if (!run.settings().holdsRows()) {
+    if (!run.settings().holdsRows() || run.settings().holdsVersions()) {
       // Another write of a foreachBatch, as to a table with keys, says nothing about the markers.
       if (run.settings().streaming() || ExactWrites.areTurnedOff(options)) {
         run.writesDirectly();
@@ -149,7 +150,13 @@ final class ExactCommit {
 
   private void commit(List<HeldOutput.Result> held, boolean hadRetries) {
     LaneSettings settings = run.settings();
-    if (isRouteless()) {
+    boolean isRouteless = isRouteless();
+    if (isRouteless && settings.holdsVersions()) {
+      throw new SfException(
+          ErrorCode.CONNECT_FAILED,
+          "Cannot write to %s with version_column, because only the executors reach QuestDB, and the driver compares the versions. No row was stored. Give the driver a route to the server."
+              .formatted(settings.options().target()));
+    } else if (isRouteless) {
       throw new SfException(
           ErrorCode.ATOMIC_UNAVAILABLE,
           "Cannot write to %s exactly once, because only the executors reach QuestDB, and the driver commits the rows. No row was stored. Give the driver a route to the server, or give the table deduplication keys. To accept duplicates after a retry, set atomic=off."
@@ -170,6 +177,16 @@ final class ExactCommit {
             rows);
     hasCommitted = true;
     try (rows) {
+      if (settings.holdsVersions()) {
+        new VersionAppend(
+                servers,
+                settings.config().reconnectMaxDurationMillis(),
+                run.versionColumn().orElseThrow(),
+                rows,
+                warning -> registry.warn(run, warning))
+            .run();
+        return;
+      }
       long skipped = append.run();
       history.takeRestoredTables().forEach(table -> warnOfRestoredRows(registry, table));
       if (skipped > 0) {

@@ -78,6 +78,9 @@ final class SfBatchWrite implements BatchWrite {
       job.stage();
       boolean atomic = run.options().on(SfOption.ATOMIC);
       run.omitted().ifPresent(columns -> staged.keepValuesOf(columns, atomic));
+      if (run.settings().staged().appends()) {
+        run.versionColumn().ifPresent(staged::compare);
+      }
     }
     run.checkRemovals();
     run.awaitViewCheck();

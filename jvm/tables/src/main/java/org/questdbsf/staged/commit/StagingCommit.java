@@ -168,6 +168,9 @@ public final class StagingCommit {
     }
     // A creation that has turned into an append was never promised a single transaction.
     boolean atomic = !request.isCreation() && staging.kept().atomic();
+    if (staging.version().isPresent()) {
+      return new VersionUpsert(context, staging.version().get()).run(staging, rows, atomic);
+    }
     return new RangeAppend(context).run(staging, rows, timedByServer, atomic);
   }
 }

@@ -260,6 +260,10 @@ public record Ending(
   }
 
   private String incomplete() {
+    if (outcome.change() instanceof Change.Versions) {
+      return "table '%s' may have only some of the new rows: %s. Run the write again, which is idempotent."
+          .formatted(names.target(), reason());
+    }
     if (outcome.change() instanceof Change.PartlyReplaced part) {
       return "table '%s' has the new rows from %s on, but still the old rows before that: %s. %s"
           .formatted(

@@ -63,6 +63,9 @@ public record Outcome(TargetState state, Change change, Exception failure) {
     /** One transaction replaces the rows by their keys. */
     record Upsert(RowSet rows) implements Change {}
 
+    /** Rows are upserted unless their stored rows have higher versions, which is idempotent. */
+    record Versions() implements Change {}
+
     /** One transaction stores so many rows of a MERGE or an UPDATE. */
     record Merge(String statement, long rows) implements Change {}
 

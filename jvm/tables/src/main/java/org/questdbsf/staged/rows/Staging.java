@@ -3,6 +3,7 @@ package org.questdbsf.staged.rows;
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
+import org.questdbsf.staged.request.VersionColumn;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -98,6 +99,9 @@ public final class Staging {
   private FinishedTable finished;
 
   private KeptValues kept = KeptValues.NONE;
+
+  /** Null unless an append compares versions. */
+  private VersionColumn version;
 
   /**
    * Creates the staging table.
@@ -225,7 +229,8 @@ public final class Staging {
       if (equalKeys != null) {
         equalKeys.check(keys(rows), span);
       }
-      new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey());
+      if (version == null || target.table() == null) { // otherwise NewestRows chooses
+ new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey()); }
     }
     needsCopy = !rows.attempts().isEmpty() || rows.keysMayRepeat();
     return rows;
@@ -348,6 +353,15 @@ public final class Staging {
   /** Makes an append fail if it would erase one of these values. */
   public void keep(KeptValues values) {
     kept = values;
+  }
+
+  /** Makes an append leave out its outdated rows. */
+  public void compare(VersionColumn column) {
+    version = column;
+  }
+
+  public Optional<VersionColumn> version() {
+    return Optional.ofNullable(version);
   }
 
   public KeptValues kept() {

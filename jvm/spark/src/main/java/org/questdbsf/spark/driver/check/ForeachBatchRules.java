@@ -69,7 +69,7 @@ record ForeachBatchRules(
               .formatted(subject, Cures.slotOptions(options)),
           "To accept that risk");
     }
-    // A staged write ignores the slower copy of a task, and version_column has its own warning.
+    // Both ignore the slower copy of a task.
     return options.on(SfOption.ATOMIC) || options.isSet(SfOption.VERSION_COLUMN)
         ? List.of()
         : SparkRules.speculationWarning(subject, conf).stream().toList();

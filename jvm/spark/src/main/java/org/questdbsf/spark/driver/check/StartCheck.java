@@ -300,6 +300,9 @@ public final class StartCheck {
       chooseTimestamp(table);
     }
     requireKeysForVersions();
+    if (reach == Reach.CREATE && replaced == null) { // only a run is told the save mode
+      VersionRules.check(options, plan);
+    }
     fitToRecord();
     StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailure().isPresent())
         .ifPresent(warnings::add);
@@ -436,10 +439,9 @@ public final class StartCheck {
     SparkConf conf = sparkConf();
     refusals.check(() -> SparkRules.checkDisks(options, conf));
     refusals.throwIfAny("");
-    if (streaming && SparkRules.updates(options, stream)) {
+    // The driver commits rows with versions, and ignores the slower copy of a task.
+    if (streaming && SparkRules.updates(options, stream) && !options.isSet(SfOption.VERSION_COLUMN)) {
       SparkRules.speculationWarning("outputMode(\"update\") runs", conf).ifPresent(warnings::add);
-    } else if (!staged && options.isSet(SfOption.VERSION_COLUMN)) {
-      SparkRules.speculationWarning("version_column runs", conf).ifPresent(warnings::add);
     }
   }
 

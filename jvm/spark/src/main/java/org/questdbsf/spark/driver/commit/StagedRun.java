@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver.commit;
 
+import org.questdbsf.staged.request.VersionColumn;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -164,6 +165,11 @@ public final class StagedRun {
     open.keep(
         new KeptValues(
             columns.valueConditions(), columns.toString(), columns.adviceToKeep(), atomic));
+  }
+
+  /** See {@link OpenWrite#compare}. */
+  public void compare(VersionColumn version) {
+    open.compare(version);
   }
 
   /** See {@link OpenWrite#reject}. */
