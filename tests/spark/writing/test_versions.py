@@ -53,7 +53,9 @@ def test_an_append_counts_its_outdated_rows(spark, server, table, options, more)
     assert [one.message for one in events if one.warning_code] == []
 
 
-def test_a_stream_compares_in_each_table_despite_a_lost_answer(spark, server, table, options, tmp_path):
+def test_a_stream_compares_in_each_table_despite_a_lost_answer(
+    spark, server, table, options, tmp_path
+):
     def lose_answer(data):
         if b"INSERT" in data and b"ATOMIC" in data:
             relay.before = lambda later: later
@@ -65,8 +67,14 @@ def test_a_stream_compares_in_each_table_despite_a_lost_answer(spark, server, ta
     rows = rows.selectExpr("*", f"explode(array('{table}', '{table}_2')) target")
     del options["table"]
     with Relay(server) as relay:
+        relay.open()
         relay.before = lose_answer
-        options |= {"addr": relay.addr, "table_column": "target", "create_table": "on", "dedup_keys": "k"}
+        options |= {
+            "addr": relay.addr,
+            "table_column": "target",
+            "create_table": "on",
+            "dedup_keys": "k",
+        }
         query = write_stream(rows, tmp_path / "checkpoint", options, availableNow=True)
         finish(query)
         assert relay.before is not lose_answer

@@ -98,7 +98,9 @@ class FrameReplay(_Program):
         self._units = units
         self._error: str | None = None
 
-    def send(self, frames: Sequence[bytes], tables: Mapping[str, bool], version: str | None) -> dict[str, Any]:
+    def send(
+        self, frames: Sequence[bytes], tables: Mapping[str, bool], version: str | None
+    ) -> dict[str, Any]:
         """Sends a run and waits for the server. After an error it sends nothing, so that frames keep their order.
 
         :param tables: for each table, whether its frames were written with ``record_types=off``

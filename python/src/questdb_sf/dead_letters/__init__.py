@@ -195,7 +195,9 @@ def _dated(file: File) -> tuple[datetime, DeadLetter]:
 
 
 def _refused_at(frame: File, default: datetime) -> datetime:
-    return _instant(_refusal_text(frame).partition(_REFUSED_AT)[2].partition(_VERSION)[0].strip(), default)
+    return _instant(
+        _refusal_text(frame).partition(_REFUSED_AT)[2].partition(_VERSION)[0].strip(), default
+    )
 
 
 def _version_column(frame: File) -> str | None:

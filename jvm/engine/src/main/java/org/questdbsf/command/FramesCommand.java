@@ -1,7 +1,5 @@
 package org.questdbsf.command;
 
-import org.questdbsf.deadletter.ReplayStaging;
-import org.questdbsf.qwp.frame.FramePeek;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -21,12 +19,14 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.deadletter.ReplayOptions;
+import org.questdbsf.deadletter.ReplayStaging;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.net.sql.JsonReader;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
@@ -45,12 +45,14 @@ import org.questdbsf.slot.log.SegmentRing;
  * <p>Standard input has runs of frames, each ended by an empty line. The first line of a run is a
  * JSON array of the tables that the frames are checked against, and the second one of those whose
  * frames were written with {@code record_types=off}. The third is an object for {@link
- * ReplayOptions}, with the units of times. If it has a {@code version_column}, the run is one frame, whose outdated rows are skipped. Each other line is a frame in base64 that carries all
- * its symbols. FSNs count from 0 in each run.
+ * ReplayOptions}, with the units of times. If it has a {@code version_column}, the run is one
+ * frame, whose outdated rows are skipped. Each other line is a frame in base64 that carries all its
+ * symbols. FSNs count from 0 in each run.
  *
- * <p>The answer to a run is a line with a JSON object with {@code acked_fsn}, {@code outdated}, {@code error} and
- * {@code refused}, which lists the dropped parts with {@code fsn}, {@code frame} and {@code
- * reason}. The caller keeps each letter until it has the answer, so the parts need no file here.
+ * <p>The answer to a run is a line with a JSON object with {@code acked_fsn}, {@code outdated},
+ * {@code error} and {@code refused}, which lists the dropped parts with {@code fsn}, {@code frame}
+ * and {@code reason}. The caller keeps each letter until it has the answer, so the parts need no
+ * file here.
  */
 public final class FramesCommand {
   /** Format 1, because each frame has a dictionary of its own. */
@@ -201,7 +203,8 @@ public final class FramesCommand {
 
   private synchronized void answer(String error, PrintStream out) {
     out.printf(
-        "{\"acked_fsn\": %s, \"outdated\": %s, \"error\": %s, \"refused\": [", acked, outdated, error == null ? "null" : JsonString.quote(error));
+        "{\"acked_fsn\": %s, \"outdated\": %s, \"error\": %s, \"refused\": [",
+        acked, outdated, error == null ? "null" : JsonString.quote(error));
     String separator = "";
     for (var refused : reasons.entrySet()) {
       out.print(separator + json(refused.getKey(), refused.getValue()));

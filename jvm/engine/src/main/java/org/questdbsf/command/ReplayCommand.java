@@ -18,7 +18,8 @@ import org.questdbsf.net.JsonString;
  * <p>Each line is a JSON array of two objects: the operator's flags ({@code table}, {@code
  * timestamp}, {@code table_column}, and the options that {@code ReplayOptions} reads) and a line of
  * a dead-letter file. An empty line ends a batch. The answer to a batch is one line with a JSON
- * array: for each row null if the server has acknowledged it, or else why it was not sent. Its last element counts the outdated rows.
+ * array: for each row null if the server has acknowledged it, or else why it was not sent. Its last
+ * element counts the outdated rows.
  */
 public final class ReplayCommand {
   private ReplayCommand() {}

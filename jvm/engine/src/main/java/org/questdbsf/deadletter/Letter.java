@@ -27,7 +27,9 @@ import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 record Letter(
     int index,
     String table,
-    String timestamp, String version, boolean recordsOptions,
+    String timestamp,
+    String version,
+    boolean recordsOptions,
     Map<String, Object> fields,
     Map<String, String> types,
     ConversionRules rules,
@@ -88,9 +90,11 @@ record Letter(
     }
     String timestamp = option("timestamp", flags, line);
     String version = option("version_column", flags, line);
-    return new Letter(index, table, timestamp,
+    return new Letter(
+        index,
+        table,
+        timestamp,
         version == null || version.equalsIgnoreCase(timestamp) ? null : version, // that is a key
-
         line.containsKey("timestamp"),
         fields,
         types,

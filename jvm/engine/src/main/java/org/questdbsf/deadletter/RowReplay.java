@@ -1,6 +1,5 @@
 package org.questdbsf.deadletter;
 
-import org.questdbsf.qwp.QwpType;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -25,6 +24,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.sender.Sender;
@@ -202,7 +202,8 @@ public final class RowReplay implements AutoCloseable {
   private void upsertNewest(String name, List<Letter> letters) throws InterruptedException {
     try (ReplayStaging staging =
         ReplayStaging.factory()
-            .open(config.connectSettings(), name, letters.get(0).version(), /* isNumbered= */ true)) {
+            .open(
+                config.connectSettings(), name, letters.get(0).version(), /* isNumbered= */ true)) {
       try {
         TableBlock block = sender.newBlock(staging.table());
         for (Letter letter : letters) {

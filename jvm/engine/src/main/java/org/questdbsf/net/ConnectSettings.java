@@ -104,7 +104,17 @@ public record ConnectSettings(
 
   /** Returns these settings for one of their endpoints. */
   public ConnectSettings on(Endpoint host) {
-    return new ConnectSettings(List.of(host), tls, tlsSettings, credentials, connectTimeoutMillis, authTimeoutMillis, tiers, clientId, sqlPath, route);
+    return new ConnectSettings(
+        List.of(host),
+        tls,
+        tlsSettings,
+        credentials,
+        connectTimeoutMillis,
+        authTimeoutMillis,
+        tiers,
+        clientId,
+        sqlPath,
+        route);
   }
 
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */

@@ -37,7 +37,8 @@ class ModulesTest {
           + "qwp.frame replay.Transaction";
 
   private static final String ENGINE_FOR_TABLES =
-      COMMON + "lexer net.query qwp.encode qwp.frame.FrameHash replay sender deadletter.ReplayStaging";
+      COMMON
+          + "lexer net.query qwp.encode qwp.frame.FrameHash replay sender deadletter.ReplayStaging";
   private static final String TABLES_FOR_SPARK =
       "audit exact filter read statement views staged staged.request staged.server.RowFilter"
           + " staged.server.TimeRanges staged.rows.Committed staged.rows.Numbering"

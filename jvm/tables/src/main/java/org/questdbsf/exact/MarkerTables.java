@@ -153,7 +153,8 @@ public final class MarkerTables {
   }
 
   private long askRowLimit() throws SqlFailure, InterruptedException {
-    return runIfPossible(db, 
+    return runIfPossible(
+            db,
             "SELECT value FROM (SHOW PARAMETERS) WHERE property_path = 'qwp.max.uncommitted.rows'")
         .stream()
         .map(row -> String.valueOf(row.get(0)).replace("_", ""))
@@ -208,7 +209,8 @@ public final class MarkerTables {
     }
   }
 
-  private static void dropIfOutdated(StagingSql db, String table) throws SqlFailure, InterruptedException {
+  private static void dropIfOutdated(StagingSql db, String table)
+      throws SqlFailure, InterruptedException {
     Matcher name = TEMPORARY.matcher(table);
     long limit = DOUBT_RETENTION.toMillis();
     if (name.matches() && db.nowMillis() / 1000 - Long.parseLong(name.group(1)) > limit / 1000) {

@@ -72,7 +72,9 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
   static boolean addMissingColumns(StagingSql db, TableDescription staging, TableDescription target)
       throws SqlFailure, InterruptedException {
     List<String> missing =
-        StagedRows.columns(staging).stream().filter(name -> target.columnType(name).isEmpty()).toList();
+        StagedRows.columns(staging).stream()
+            .filter(name -> target.columnType(name).isEmpty())
+            .toList();
     for (String column : missing) {
       db.addColumn(target.name(), column, staging.columns().get(column));
     }

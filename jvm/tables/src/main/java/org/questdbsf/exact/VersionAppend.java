@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
@@ -17,7 +18,6 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.Wait;
-import org.questdbsf.error.Warning;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.request.Replaced;
@@ -95,8 +95,7 @@ public record VersionAppend(
     long sent = staged.accepted().values().stream().mapToLong(Long::longValue).sum();
     write
         .prepare()
-        .upsertNewest(
-            staging.name(), staged.accepted().keySet(), sent - staged.dropped(), version);
+        .upsertNewest(staging.name(), staged.accepted().keySet(), sent - staged.dropped(), version);
     rows.stored(db.host(), target, db.transactionCount(target.name()));
   }
 

@@ -1,11 +1,11 @@
 package org.questdbsf.staged;
 
-import org.questdbsf.staged.request.VersionColumn;
 import java.util.UUID;
 import org.questdbsf.staged.commit.MergeCommit;
 import org.questdbsf.staged.commit.Plan;
 import org.questdbsf.staged.commit.StagingCommit;
 import org.questdbsf.staged.request.KeptValues;
+import org.questdbsf.staged.request.VersionColumn;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.EqualKeys;
 import org.questdbsf.staged.rows.FreshIds;

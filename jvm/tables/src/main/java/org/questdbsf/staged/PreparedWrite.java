@@ -1,16 +1,16 @@
 package org.questdbsf.staged;
 
-import java.util.Set;
-import org.questdbsf.staged.commit.VersionUpsert;
-import org.questdbsf.staged.request.VersionColumn;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.commit.CommitContext;
 import org.questdbsf.staged.commit.RangeDelete;
+import org.questdbsf.staged.commit.VersionUpsert;
 import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.RowMerge;
+import org.questdbsf.staged.request.VersionColumn;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -126,7 +126,8 @@ public final class PreparedWrite {
   }
 
   /** Appends the rows of a filled table, and closes the write; see {@link VersionUpsert#adopt}. */
-  public void upsertNewest(String filled, Set<Long> attempts, long fewestRows, VersionColumn version)
+  public void upsertNewest(
+      String filled, Set<Long> attempts, long fewestRows, VersionColumn version)
       throws InterruptedException {
     VersionUpsert upsert = new VersionUpsert(scope.context(), version);
     scope.expectTables(true);

@@ -45,7 +45,8 @@ public final class StagedReplay implements ReplayStaging.Factory {
 
     @Override
     public long commit(long rows, long dropped) throws InterruptedException {
-      open.commit(new Committed(List.of(0L), rows, /* bytes= */ 0, dropped, /* hadRetries= */ false));
+      open.commit(
+          new Committed(List.of(0L), rows, /* bytes= */ 0, dropped, /* hadRetries= */ false));
       return outdated.sum();
     }
 

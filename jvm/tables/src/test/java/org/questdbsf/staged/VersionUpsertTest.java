@@ -76,8 +76,7 @@ class VersionUpsertTest extends WithDays {
     type = stored;
     createWith("'a', " + high, "'b', " + high, "'c', " + low);
     assertEquals(
-        1,
-        upsert("'a', " + low, "'b', " + high, "'c', " + high, "'d', " + high, "'d', " + low));
+        1, upsert("'a', " + low, "'b', " + high, "'c', " + high, "'d', " + high, "'d', " + low));
     assertNotes("old 1 2 3");
   }
 
@@ -128,11 +127,12 @@ class VersionUpsertTest extends WithDays {
     CountDownLatch gaveWay = new CountDownLatch(1);
     gateway.rule =
         statement -> {
-          if (statement.startsWith("DROP") && statement.contains(second.stagingName() + "_ready")) {
+          if (statement.contains("DROP TABLE")
+              && statement.contains(second.stagingName() + "_ready")) {
             gaveWay.countDown();
           } else if (statement.contains(INSERT) && !statement.contains(second.stagingName())) {
             new Thread(rival).start();
-            assertTrue(gaveWay.await(1, TimeUnit.MINUTES));
+            assertTrue(gaveWay.await(20, TimeUnit.SECONDS));
           }
           return null;
         };

@@ -1,8 +1,5 @@
 package org.questdbsf.spark.driver;
 
-import java.util.function.LongConsumer;
-import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.staged.request.VersionColumn;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +8,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.LongConsumer;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
@@ -49,6 +47,7 @@ import org.questdbsf.spark.report.BatchPlace;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
+import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.state.Caller;
 import org.questdbsf.spark.state.DriverState;
@@ -56,6 +55,7 @@ import org.questdbsf.spark.state.QuerySnapshot;
 import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.spark.state.WriteState;
+import org.questdbsf.staged.request.VersionColumn;
 import org.slf4j.Logger;
 
 /**

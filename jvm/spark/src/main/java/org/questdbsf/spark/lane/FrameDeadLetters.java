@@ -283,8 +283,13 @@ final class FrameDeadLetters {
       String name = fileName(run, slot, fsn, rows);
       // A replay reads this line.
       String version =
-          settings.plan().versionColumn(settings.options()).map("Version column: %s\n"::formatted).orElse("");
-      return DeadLetterFile.saveFrame(run.deadLetterDir(), name, frame, LocalDeadLetters.explanation(error) + version);
+          settings
+              .plan()
+              .versionColumn(settings.options())
+              .map("Version column: %s\n"::formatted)
+              .orElse("");
+      return DeadLetterFile.saveFrame(
+          run.deadLetterDir(), name, frame, LocalDeadLetters.explanation(error) + version);
     };
   }
 

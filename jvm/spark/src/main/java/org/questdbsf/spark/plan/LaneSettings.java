@@ -169,7 +169,8 @@ public record LaneSettings(
    * @param segmentBytes enough for the largest frame
    */
   public LaneSettings forCommits(long segmentBytes) {
- return new LaneSettings( (options.isSet(SfOption.SF_DIR) ? options.withoutSlots() : options)
+    return new LaneSettings(
+        (options.isSet(SfOption.SF_DIR) ? options.withoutSlots() : options)
             .with(SfOption.MAX_LANES, "4096")
             .with(SfOption.SF_MAX_SEGMENT_BYTES, Long.toString(segmentBytes)),
         config.with(ConnectKey.SF_MAX_TOTAL_BYTES, Long.toString(1L << 50)),

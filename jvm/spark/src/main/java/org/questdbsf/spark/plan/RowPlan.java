@@ -1,7 +1,5 @@
 package org.questdbsf.spark.plan;
 
-import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.options.SfOption;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,6 +20,8 @@ import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.rows.Numbering;
 
 /**

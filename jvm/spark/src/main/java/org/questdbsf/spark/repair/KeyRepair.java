@@ -1,6 +1,5 @@
 package org.questdbsf.spark.repair;
 
-import org.questdbsf.spark.plan.FlatSchema;
 import java.util.List;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -18,6 +17,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
 
 /**
  * Repairs one table with keys, where appending all rows could change survivors. The rows go to a

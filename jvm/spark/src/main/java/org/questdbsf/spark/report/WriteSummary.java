@@ -50,7 +50,7 @@ public record WriteSummary(
     return "%s rows, %s in %s, %s rows/s"
             .formatted(Amounts.count(rows), Amounts.bytes(bytes), Amounts.seconds(millis), rate)
         + (rowsDropped == 0 ? "" : "; " + Amounts.count(rowsDropped) + " rows dropped")
- + (rowsOutdated() == 0 ? "" : "; " + Amounts.count(rowsOutdated()) + " rows outdated")
+        + (rowsOutdated() == 0 ? "" : "; " + Amounts.count(rowsOutdated()) + " rows outdated")
         + (possibleDuplicates() == 0
             ? ""
             : "; " + Amounts.count(possibleDuplicates()) + " possible duplicates");

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.write;
 
-import org.questdbsf.exact.VersionAppend;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +16,7 @@ import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.exact.ExactAppend;
 import org.questdbsf.exact.Part;
 import org.questdbsf.exact.StagedRows;
+import org.questdbsf.exact.VersionAppend;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -40,8 +40,8 @@ import org.slf4j.Logger;
 
 /**
  * The driver's part of one exactly-once append or micro-batch, or of one that compares versions: it
- * tells the tasks to hold their rows, and commits those with an {@link ExactAppend} or a {@link VersionAppend}. For any other write, it does nothing. Used
- * by the thread that runs the write.
+ * tells the tasks to hold their rows, and commits those with an {@link ExactAppend} or a {@link
+ * VersionAppend}. For any other write, it does nothing. Used by the thread that runs the write.
  */
 final class ExactCommit {
   private static final Logger LOG = EscapingLogger.of(ExactCommit.class);

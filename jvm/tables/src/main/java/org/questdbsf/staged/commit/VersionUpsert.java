@@ -169,7 +169,8 @@ public final class VersionUpsert {
           isGuarded ? WalMetadata.failsAfterSql(table, last, WAL_HAS_MOVED) + " l CROSS JOIN " : "";
       String selected = isGuarded && outdated == 0 ? rows.all() : rows.exceptOutdated();
       // After a crash, the table may lack its newest versions until the server has replayed them.
-      String replayed = "(SELECT s.* FROM %s%s) s".formatted(db.joinThatFailsDuringReplay(table), selected);
+      String replayed =
+          "(SELECT s.* FROM %s%s) s".formatted(db.joinThatFailsDuringReplay(table), selected);
       if (send(copy, guard + replayed)) {
         // An INSERT without rows logs no transaction.
         if (db.transactionCount(table) <= last && db.countFrom(rows.exceptOutdated()) > 0) {
@@ -181,8 +182,7 @@ public final class VersionUpsert {
   }
 
   /** Returns false if the rows must be compared and sent again. */
-  private boolean send(RowCopy copy, String selected)
-      throws SqlFailure, InterruptedException {
+  private boolean send(RowCopy copy, String selected) throws SqlFailure, InterruptedException {
     context.hold().begin();
     boolean hadChanged = mayHaveChanged;
     mayHaveChanged = true;

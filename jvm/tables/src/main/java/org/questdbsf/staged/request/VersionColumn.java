@@ -4,8 +4,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
 
 /**
  * The column by which an append leaves out its <i>outdated</i> rows: those whose stored row has a
@@ -22,7 +22,9 @@ public record VersionColumn(String name, LongConsumer outdated) {
   private static Optional<String> conversion(String type) {
     return Optional.ofNullable(
         switch (type.toUpperCase(Locale.ROOT).replaceFirst("\\(.*", "")) {
-          case "INT", "LONG", "FLOAT", "DOUBLE", "DECIMAL" -> "%s";
+          case "INT", "LONG", "DECIMAL" -> "%s";
+          // The server takes numbers within 1e-10 as equal. A power of two scales them exactly.
+          case "FLOAT", "DOUBLE" -> "(cast(%s AS double) * " + Math.scalb(1.0, 100) + ")";
           case "DATE", "TIMESTAMP", "TIMESTAMP_NS" -> "cast(%s AS long)";
           case "BOOLEAN", "BYTE", "SHORT" -> "cast(%s AS int)";
           // Only VARCHAR is compared by its UTF-8 bytes, as Spark's strings are.
@@ -43,14 +45,5 @@ public record VersionColumn(String name, LongConsumer outdated) {
                             .formatted(name, type))
                     .advising("Set version_column to a stored number, timestamp or string."))
         .formatted("s." + Sql.identifier(name));
-  }
-
-  /** The condition that one result of {@link #sql} is higher than another. */
-  public String isHigher(TableDescription table, String one, String other) {
-    // The server's operators take floating-point numbers within 1e-10 of each other as equal.
-    boolean isFloat = table.columnType(name).orElseThrow().matches("FLOAT|DOUBLE");
-    return ("%1$s IS NOT NULL AND (%2$s IS NULL OR "
-            + (isFloat ? "sign(%1$s - %2$s) > 0)" : "%1$s > %2$s)"))
-        .formatted(one, other);
   }
 }

@@ -105,11 +105,8 @@ public final class NewestRows {
                 + (identity.contains(Numbering.COLUMN) ? ", s." + Numbering.COLUMN : ""));
     IntFunction<String> column =
         i -> identity.contains(Numbering.COLUMN) ? "n." + Numbering.COLUMN : "n.k" + i;
-    return "(SELECT %s, count() _staged_matches FROM %s WHERE %s)"
-        .formatted(
-            each(identity, i -> column.apply(i) + " _staged_" + i, ", "),
-            join,
-            version.isHigher(keys.table(), "o.v", "n.v"));
+    return "(SELECT %s, count() _staged_matches FROM %s WHERE o.v IS NOT NULL AND (n.v IS NULL OR o.v > n.v))"
+        .formatted(each(identity, i -> column.apply(i) + " _staged_" + i, ", "), join);
   }
 
   private String staged() {

@@ -3,7 +3,6 @@ package org.questdbsf.staged.rows;
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
-import org.questdbsf.staged.request.VersionColumn;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -25,6 +24,7 @@ import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
+import org.questdbsf.staged.request.VersionColumn;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
@@ -230,7 +230,8 @@ public final class Staging {
         equalKeys.check(keys(rows), span);
       }
       if (version == null || target.table() == null) { // otherwise NewestRows chooses
- new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey()); }
+        new KeyWinners(db, asCreated, asFilled, rows).resolve(span, target.keepsFirstRowPerKey());
+      }
     }
     needsCopy = !rows.attempts().isEmpty() || rows.keysMayRepeat();
     return rows;

@@ -440,7 +440,9 @@ public final class StartCheck {
     refusals.check(() -> SparkRules.checkDisks(options, conf));
     refusals.throwIfAny("");
     // The driver commits rows with versions, and ignores the slower copy of a task.
-    if (streaming && SparkRules.updates(options, stream) && !options.isSet(SfOption.VERSION_COLUMN)) {
+    if (streaming
+        && SparkRules.updates(options, stream)
+        && !options.isSet(SfOption.VERSION_COLUMN)) {
       SparkRules.speculationWarning("outputMode(\"update\") runs", conf).ifPresent(warnings::add);
     }
   }

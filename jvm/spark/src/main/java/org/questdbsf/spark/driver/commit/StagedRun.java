@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver.commit;
 
-import org.questdbsf.staged.request.VersionColumn;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -16,6 +15,7 @@ import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.VersionColumn;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.EqualKeys;
 
