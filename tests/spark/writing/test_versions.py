@@ -84,20 +84,29 @@ def test_a_stream_compares_in_each_table_despite_a_lost_answer(
     server.sql(f"DROP TABLE {table}_2")
 
 
-@pytest.mark.parametrize("option", ["on_row_error", "on_schema_error"])
-def test_a_replay_skips_outdated_rows(spark, server, table, options, tmp_path, option):
-    server.sql(f"ALTER TABLE {table} ADD COLUMN n INT")
-    server.await_applied(table)
-    rows = changes(spark.range(5, numPartitions=1)).selectExpr("*", "10000000000 n")
-    policy = "dead_letter" if option == "on_row_error" else "drop"
-    append(rows, options, dead_letter_dir=str(tmp_path), **{option: policy})
+def assert_replay_merges(server, table, letters):
     assert len(stored(server, table)) == 4
-    server.sql(f"ALTER TABLE {table} ALTER COLUMN n TYPE LONG")
-    server.await_applied(table)
-    outcomes = dead_letters.replay(tmp_path, server.addr)
+    outcomes = dead_letters.replay(letters, server.addr)
     assert [why for one in outcomes for why in one.left] == []
     assert sum(one.outdated for one in outcomes) == 2
     assert stored(server, table) == MERGED
+
+
+def test_a_replay_skips_outdated_rows(spark, server, table, options, tmp_path):
+    server.sql(f"ALTER TABLE {table} ADD COLUMN n INT")
+    server.await_applied(table)
+    rows = changes(spark.range(5, numPartitions=1)).selectExpr("*", "10000000000 n")
+    append(rows, options, dead_letter_dir=str(tmp_path), on_row_error="dead_letter")
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN n TYPE LONG")
+    assert_replay_merges(server, table, tmp_path)
+
+
+@pytest.mark.scripted
+def test_a_replay_skips_the_outdated_rows_of_frames(spark, server, table, options, tmp_path):
+    server.script(nack={"status": 3, "message": "no", "times": None})
+    append(changes(spark.range(5)), options, dead_letter_dir=str(tmp_path), on_schema_error="drop")
+    server.script(nack=None)
+    assert_replay_merges(server, table, tmp_path)
 
 
 def test_versions_that_cannot_be_compared_are_rejected_at_the_start(spark, server, table, options):

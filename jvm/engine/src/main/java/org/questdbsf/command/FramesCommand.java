@@ -108,7 +108,7 @@ public final class FramesCommand {
     try {
       String server = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
       SenderConfig config = DrainCommand.config(server, FramesCommand::useMemory);
-      if (units.get("version_column") instanceof String version) {
+      if (units.get("version_column") instanceof String version && tables.size() == 1) {
         upsertNewest(config, version);
       } else {
         send(config, tables);
