@@ -275,6 +275,10 @@ public final class StartCheck {
 
   private void check(StreamPlan stream, Reach reach) throws InterruptedException {
     checkOptions(stream);
+    boolean appends = reach == Reach.CREATE && replaced == null; // only a run knows the save mode
+    if (appends) {
+      VersionRules.checkOptions(options);
+    }
     letters = DeadLetterCheck.run(options, queryId, reach == Reach.CREATE);
     boolean waitsForever = streaming || (enclosing != null && options.commitOn().onDisk());
     config = SenderSettings.of(options, waitsForever, senderId(), TaskSlots.lanes(options));
@@ -300,8 +304,8 @@ public final class StartCheck {
       chooseTimestamp(table);
     }
     requireKeysForVersions();
-    if (reach == Reach.CREATE && replaced == null) { // only a run is told the save mode
-      VersionRules.check(options, plan);
+    if (appends) {
+      VersionRules.checkColumn(options, plan);
     }
     fitToRecord();
     StartWarnings.ofServerTime(new OwnTimestamps(options, plan, live), connectFailure().isPresent())

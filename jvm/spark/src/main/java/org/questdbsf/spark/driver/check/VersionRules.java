@@ -15,9 +15,10 @@ import org.questdbsf.staged.request.VersionColumn;
 final class VersionRules {
   private VersionRules() {}
 
-  static void check(SfOptions options, RowPlan plan) {
-    String name = plan.versionColumn(options).orElse(null);
-    if (name == null) {
+  /** Comes before the first connection, which a server without durable commits would reject. */
+  static void checkOptions(SfOptions options) {
+    String time = options.text(SfOption.TIMESTAMP).orElse(null);
+    if (options.text(SfOption.VERSION_COLUMN).filter(v -> !v.equalsIgnoreCase(time)).isEmpty()) {
       return;
     }
     if (options.is(SfOption.SQL_PATH, "off")) {
@@ -31,6 +32,13 @@ final class VersionRules {
               + " has no durable acknowledgements. Remove request_durable_ack, and set"
               + " commit_on=ack. To keep commits durable, configure the server as `questdb-sf"
               + " manual delivery` shows.");
+    }
+  }
+
+  static void checkColumn(SfOptions options, RowPlan plan) {
+    String name = plan.versionColumn(options).orElse(null);
+    if (name == null) {
+      return;
     }
     ColumnPlan column =
         plan.columns().stream()
