@@ -2,12 +2,15 @@ package org.questdbsf.staged;
 
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.commit.CommitContext;
 import org.questdbsf.staged.commit.RangeDelete;
+import org.questdbsf.staged.commit.VersionUpsert;
 import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.RowMerge;
+import org.questdbsf.staged.request.VersionColumn;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -120,6 +123,19 @@ public final class PreparedWrite {
    */
   public PlannedWrite plan(Collection<String> columns, boolean timedByServer) {
     return new PlannedWrite(scope, /* defined= */ null, columns, timedByServer);
+  }
+
+  /** Appends the rows of a filled table, and closes the write; see {@link VersionUpsert#adopt}. */
+  public void upsertNewest(
+      String filled, Set<Long> attempts, long fewestRows, VersionColumn version)
+      throws InterruptedException {
+    VersionUpsert upsert = new VersionUpsert(scope.context(), version);
+    scope.expectTables(true);
+    try {
+      scope.finish(() -> upsert.adopt(filled, attempts, fewestRows), TimeRanges::none);
+    } finally {
+      scope.close();
+    }
   }
 
   /** Deletes the rows that the condition names, and closes the write. */

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.LongConsumer;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
@@ -46,6 +47,7 @@ import org.questdbsf.spark.report.BatchPlace;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
+import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.state.Caller;
 import org.questdbsf.spark.state.DriverState;
@@ -53,6 +55,7 @@ import org.questdbsf.spark.state.QuerySnapshot;
 import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.spark.state.WriteSpec;
 import org.questdbsf.spark.state.WriteState;
+import org.questdbsf.staged.request.VersionColumn;
 import org.slf4j.Logger;
 
 /**
@@ -261,6 +264,13 @@ public final class WriteRun {
 
   public Optional<OmittedColumns> omitted() {
     return Optional.ofNullable(omitted);
+  }
+
+  /** The column that an append compares with the stored rows. It counts for this write. */
+  public Optional<VersionColumn> versionColumn() {
+    LongConsumer count =
+        rows -> post((driver, write) -> driver.counted(queryId(), SfMetric.ROWS_OUTDATED, rows));
+    return settings.plan().versionColumn(options()).map(name -> new VersionColumn(name, count));
   }
 
   /** A {@code foreachBatch} is checked in each micro-batch, and would crowd out other warnings. */

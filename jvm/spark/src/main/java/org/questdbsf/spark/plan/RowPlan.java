@@ -20,6 +20,8 @@ import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.rows.Numbering;
 
 /**
@@ -104,6 +106,16 @@ public record RowPlan(
     ColumnPlan time = designated == null ? null : change.apply(designated);
     return new RowPlan(
         table, tableOrdinal, time, columns.stream().map(change).toList(), skipped, textColumns);
+  }
+
+  /**
+   * The {@code version_column} that an append compares with the stored rows. The designated
+   * timestamp needs no comparison, because it is a key.
+   */
+  public Optional<String> versionColumn(SfOptions options) {
+    return options
+        .text(SfOption.VERSION_COLUMN)
+        .filter(name -> designated == null || !name.equalsIgnoreCase(designated.name()));
   }
 
   /** Lists the columns and their types in one line. */

@@ -18,6 +18,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
 
 /**
  * Repairs one table with keys, where appending all rows could change survivors. The rows go to a
@@ -98,7 +99,11 @@ final class KeyRepair {
           "Remove .replayed from the names in dead_letter_dir, repair, and replay those records"
               + " again as `questdb-sf manual losses` shows.");
     }
-    scratch.copy(missing);
+    new FlatSchema(options, rows.schema())
+        .options()
+        .text(SfOption.VERSION_COLUMN)
+        .filter(name -> table.columnType(name).isPresent())
+        .ifPresentOrElse(name -> scratch.copy(missing, name), () -> scratch.copy(missing));
   }
 
   /** Compares the keys, and those numbers and texts of a letter that Spark can convert. */

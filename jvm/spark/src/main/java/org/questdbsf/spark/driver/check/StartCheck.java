@@ -292,6 +292,10 @@ public final class StartCheck {
       takeConstantFromTable();
     }
     checkOptions(stream);
+    boolean appends = reach == Reach.CREATE && replaced == null; // only a run knows the save mode
+    if (appends) {
+      VersionRules.checkOptions(options);
+    }
     letters = DeadLetterCheck.run(options, queryId, reach == Reach.CREATE);
     boolean waitsForever = streaming || (enclosing != null && options.commitOn().onDisk());
     config = SenderSettings.of(options, waitsForever, senderId(), TaskSlots.lanes(options));
@@ -321,6 +325,9 @@ public final class StartCheck {
       checkServerTime(table);
     }
     requireKeysForVersions();
+    if (appends) {
+      VersionRules.checkColumn(options, plan);
+    }
     fitToRecord();
     if (newTime == null) {
       StartWarnings.ofServerTime(
@@ -527,10 +534,11 @@ public final class StartCheck {
     SparkConf conf = sparkConf();
     refusals.check(() -> SparkRules.checkDisks(options, conf));
     refusals.throwIfAny("");
-    if (streaming && SparkRules.updates(options, stream)) {
+    // The driver commits rows with versions, and ignores the slower copy of a task.
+    if (streaming
+        && SparkRules.updates(options, stream)
+        && !options.isSet(SfOption.VERSION_COLUMN)) {
       SparkRules.speculationWarning("outputMode(\"update\") runs", conf).ifPresent(warnings::add);
-    } else if (!staged && options.isSet(SfOption.VERSION_COLUMN)) {
-      SparkRules.speculationWarning("version_column runs", conf).ifPresent(warnings::add);
     }
   }
 

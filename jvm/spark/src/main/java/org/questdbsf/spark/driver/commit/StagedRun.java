@@ -15,6 +15,7 @@ import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.staged.request.VersionColumn;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.EqualKeys;
 
@@ -164,6 +165,11 @@ public final class StagedRun {
     open.keep(
         new KeptValues(
             columns.valueConditions(), columns.toString(), columns.adviceToKeep(), atomic));
+  }
+
+  /** See {@link OpenWrite#compare}. */
+  public void compare(VersionColumn version) {
+    open.compare(version);
   }
 
   /** See {@link OpenWrite#reject}. */
