@@ -23,6 +23,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.correction.Correction;
@@ -231,7 +232,7 @@ public final class CatalogTable
 
   @Override
   public List<String> keys() {
-    return table.dedupKeys();
+    return HiddenTime.visibleKeys(table);
   }
 
   @Override

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.claim.Claim;
@@ -132,7 +133,7 @@ public final class MergeCommit {
     if (distinct < merge.rows()) {
       throw rejection(
           "its %s rows have only %s different deduplication keys %s"
-              .formatted(merge.rows(), distinct, table.dedupKeys()),
+              .formatted(merge.rows(), distinct, HiddenTime.visibleKeys(table)),
           "Deduplicate the source, so that it has one row for each key and for each matched row,"
               + " for example with dropDuplicates. If the table itself has duplicates, overwrite"
               + " their time range first."
@@ -156,12 +157,12 @@ public final class MergeCommit {
     // A change of inserted times alone undoes nothing, so a feed may go on there.
     reads.requireUnchanged(isAsComputed ? replaced.times() : matched.span());
     if (replaced.count() < merge.oldRows()) {
-      throw wouldAlter("one of the keys " + table.dedupKeys());
+      throw wouldAlter("one of the keys " + HiddenTime.visibleKeys(table));
     }
     if (!isAsComputed) {
       throw rejection(
           "it would replace %s stored rows that it has not matched, because they have the deduplication keys %s of its own rows"
-              .formatted(replaced.count() - merge.oldRows(), table.dedupKeys()),
+              .formatted(replaced.count() - merge.oldRows(), HiddenTime.visibleKeys(table)),
           "Match on exactly those keys in ON, with <=> for a key that may be null, and put other"
               + " conditions after WHEN MATCHED AND. If another writer has just added the rows, run"
               + " the statement again.");
