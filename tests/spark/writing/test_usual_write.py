@@ -78,7 +78,7 @@ def test_a_stream_creates_its_table_once(spark, server, table, tmp_path, each_ba
     assert designated(server, table) == "ts"
     server.sql(f"DROP TABLE {table}")
     source.add(numbered(2, 4))
-    with pytest.raises(Exception, match="TABLE_MISSING.*create_table=on"):
+    with pytest.raises(Exception, match=r"TABLE_MISSING.*create_table=on"):
         run()
     run(create_table="on")
     server.assert_count(table, 2)

@@ -20,8 +20,7 @@ final class UnsupportedCreations {
         && Scala.arguments(plan).findFirst().orElse(null) instanceof ResolvedIdentifier name
         && name.catalog().getClass().getName().equals(CATALOG)) {
       String shown = name.identifier().name();
-      if (plan.origin().sqlText().isDefined()
-          && SNAPSHOT.matcher(plan.origin().sqlText().get()).find()) {
+      if (Trees.nodes(plan).stream().anyMatch(UnsupportedCreations::isOfSnapshot)) {
         StreamedReads.refuseOperation(
             "SPARK_UNSUPPORTED: Cannot keep the dbt snapshot '%s' in QuestDB: its later runs need a view and a table of Delta, Iceberg or Hudi. Keep the snapshot in such a catalog, and copy it with a model that has materialized='table'."
                 .formatted(shown),
@@ -36,5 +35,11 @@ final class UnsupportedCreations {
       }
     }
     return plan;
+  }
+
+  /** Only some nodes keep the statement's text. */
+  private static boolean isOfSnapshot(LogicalPlan node) {
+    return node.origin().sqlText().isDefined()
+        && SNAPSHOT.matcher(node.origin().sqlText().get()).find();
   }
 }
