@@ -102,9 +102,22 @@ def _one_ticker_at_a_time(scene: Scene) -> str:
     return str(caught.value)
 
 
+def _append_by_date(scene: Scene) -> str:
+    scene.sql("DROP TABLE {}")
+    rows = scene.rows(1, 2).selectExpr("to_date(ts) ts", "v")
+    rows.write.mode("append").saveAsTable(scene.name)
+    with pytest.raises(Exception, match="remove partitionBy") as caught:
+        rows.write.partitionBy("ts").mode("append").saveAsTable(scene.name)
+    for _ in range(2):
+        rows.write.mode("append").saveAsTable(scene.name)
+    scene.assert_days(6, 6)
+    return str(caught.value)
+
+
 ALL: dict[str, Callable[[Scene], str]] = {
     "Hive's daily overwrite": _daily_overwrite,
     "a dynamic overwrite by a guessed column": _guessed_column,
     "a dynamic overwrite of UTC days": _utc_days,
     "Hive's overwrite of one ticker": _one_ticker_at_a_time,
+    "partitionBy in a second append": _append_by_date,
 }
