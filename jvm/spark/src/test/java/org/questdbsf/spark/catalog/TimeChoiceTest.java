@@ -16,8 +16,8 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.spark.driver.check.TimeChoice;
 import org.questdbsf.spark.TestSpark;
+import org.questdbsf.spark.driver.check.TimeChoice;
 import org.questdbsf.spark.plan.FlatSchema;
 
 /**
