@@ -1,6 +1,6 @@
 """Runs seeded random statements on a Delta table and on a QuestDB table. It needs Delta's Spark.
 
-Each must give Delta's rows and counts, or be rejected and change nothing. It ends by printing how many did each, as JSON.
+Each must give Delta's rows and counts, or be rejected and change nothing. It prints how many did each, as JSON.
 """
 
 from __future__ import annotations

@@ -75,7 +75,9 @@ def test_a_merge_takes_the_first_clause_in_one_quiet_transaction(spark, server, 
 @pytest.mark.oldest_spark
 def test_deletes_by_a_join_count_each_row_once(spark, server, table):
     target = Target(spark, server, table, ", flag BOOLEAN", ", true")
-    server.sql(f"INSERT INTO {table} VALUES ('2026-01-07', 'c', 3, true), ('2026-01-08', 'd', 4, true)")
+    server.sql(
+        f"INSERT INTO {table} VALUES ('2026-01-07', 'c', 3, true), ('2026-01-08', 'd', 4, true)"
+    )
     persisted = spark.sparkContext._jsc.getPersistentRDDs
     before, log = set(persisted()), (spark.work / "spark.log").read_text(errors="replace")
     statement = target.merge(

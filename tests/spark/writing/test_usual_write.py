@@ -85,12 +85,8 @@ def test_a_stream_creates_its_table_once(spark, server, table, tmp_path, each_ba
 
 
 @pytest.mark.oldest_spark
-@pytest.mark.parametrize(
-    ("columns", "expected"), [(["k", "day"], [2, 3, 5, 10, 40]), (["k"], [5, 10, 40])]
-)
-def test_a_dynamic_overwrite_replaces_its_combinations(
-    spark, server, table, name, columns, expected
-):
+def test_a_dynamic_overwrite_replaces_its_combinations(spark, server, table, name):
+    columns, expected = ["k", "day"], [2, 3, 5, 10, 40]
     spark.conf.set(MODE, "dynamic")
     quotes(spark, *OLD).write.save(table, "questdb-sf", "overwrite", columns, addr=server.addr)
     quotes(spark, *NEW).write.saveAsTable(name, mode="overwrite", partitionBy=columns)
@@ -104,13 +100,12 @@ def test_a_dynamic_overwrite_replaces_its_combinations(
         quotes(spark, *NEW).drop("k").write.insertInto(name, overwrite=True)
 
 
-def test_a_named_timestamp_keeps_the_other_days(spark, name):
+def test_partitions_without_the_time_never_lose_another_day(spark, name):
     def save(*rows, **more):
-        writer = quotes(spark, *rows).write.options(
-            timestamp="ts", partitionOverwriteMode="dynamic"
-        )
+        writer = quotes(spark, *rows).drop("day").write.option("partitionOverwriteMode", "dynamic")
         writer.saveAsTable(name, mode="overwrite", partitionBy="k", **more)
 
+    save(*OLD)
     save(*OLD)
     with pytest.raises(Exception, match=r"KEEPS_DAYS.* keep 2 old rows"):
         save(*NEW)

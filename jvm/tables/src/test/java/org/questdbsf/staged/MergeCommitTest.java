@@ -41,7 +41,10 @@ class MergeCommitTest extends WithDays {
 
   private void merge(DrivenWrite write, int updates, String... rows) throws InterruptedException {
     try {
-      write.prepared().expect(new RowMerge("MERGE", updates, rows.length - updates, RowMerge.Deletes.NONE, kept));
+      write
+          .prepared()
+          .expect(
+              new RowMerge("MERGE", updates, rows.length - updates, RowMerge.Deletes.NONE, kept));
       write.chooseNumbering(List.of("k", "v", "note"), false);
       write.open();
       for (int i = 0; i < rows.length; i++) {

@@ -13,7 +13,6 @@ import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.expressions.EqualNullSafe;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.If;
-import org.apache.spark.sql.catalyst.expressions.IsNotNull;
 import org.apache.spark.sql.catalyst.expressions.IsNull;
 import org.apache.spark.sql.catalyst.expressions.Literal;
 import org.apache.spark.sql.catalyst.expressions.Not;
@@ -28,8 +27,8 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Clause.Action;
 
 /**
- * Plans the rows that a {@link RowChange} stages. The result has a row for each input row,
- * with these columns:
+ * Plans the rows that a {@link RowChange} stages. The result has a row for each input row, with
+ * these columns:
  *
  * <ul>
  *   <li>{@code action}: the ordinal of an {@link Action}, or null if no clause applies.

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.internals;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,6 @@ import org.apache.spark.sql.catalyst.plans.logical.MergeIntoTable;
 import org.apache.spark.sql.catalyst.plans.logical.UpdateAction;
 import org.apache.spark.sql.catalyst.plans.logical.UpdateTable;
 import org.apache.spark.sql.types.DataType;
-import java.util.ArrayList;
 
 /**
  * A WHEN clause of a MERGE, the SET of an UPDATE, or a DELETE.
@@ -87,7 +87,8 @@ record Clause(When when, Action action, Expression condition, Map<Integer, Expre
       if (position < 0 || values.containsKey(position)) {
         throw rejections.unclearAssignment(assignment.key().sql());
       }
-      values.put(position, assignable(uncast(assignment.value()), columns.get(position), rejections));
+      values.put(
+          position, assignable(uncast(assignment.value()), columns.get(position), rejections));
     }
     return values;
   }

@@ -10,8 +10,8 @@ import org.apache.spark.sql.types.IntegralType;
 import org.apache.spark.sql.types.StructField;
 
 /**
- * Words why a {@link RowChange} cannot run. Programs catch these errors and fall back to an
- * append, so all have the code SPARK_UNSUPPORTED.
+ * Words why a {@link RowChange} cannot run. Programs catch these errors and fall back to an append,
+ * so all have the code SPARK_UNSUPPORTED.
  *
  * @param statement MERGE, UPDATE or DELETE
  */

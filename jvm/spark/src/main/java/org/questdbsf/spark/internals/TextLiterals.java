@@ -23,7 +23,9 @@ final class TextLiterals {
 
   private TextLiterals() {}
 
-  /** Empty unless the value is such a literal. A time without an offset is in the session's zone. */
+  /**
+   * Empty unless the value is such a literal. A time without an offset is in the session's zone.
+   */
   static Optional<Expression> exactly(Expression value, DataType type) {
     if (!(value instanceof Literal text && text.dataType() instanceof StringType)) {
       return Optional.empty();

@@ -101,7 +101,8 @@ public final class MergeCommit {
     if (found != merge.newRows()) {
       throw Obstacle.of(
           ErrorCode.INTERNAL_FAULT,
-          "its first tasks sent %s rows, and not the %s new ones".formatted(found, merge.newRows()));
+          "its first tasks sent %s rows, and not the %s new ones"
+              .formatted(found, merge.newRows()));
     }
     MatchedRows matched = MatchedRows.of(keysOf(all), times);
     MergeUpsert.Check check =

@@ -148,7 +148,9 @@ final class Survivors {
                   + " _staged_rank")
               .formatted(
                   Checksums.text(table, table.dedupKeys()),
-                  table.dedupKeys().stream().map(NewRows::columnSql).collect(Collectors.joining(",")),
+                  table.dedupKeys().stream()
+                      .map(NewRows::columnSql)
+                      .collect(Collectors.joining(",")),
                   NewRows.columnSql(table.designated().orElseThrow()),
                   inTarget.within(piece).from(table));
       sums.addAll(db.readAfterReplay(query));

@@ -12,8 +12,8 @@
  *       {@code WriterWatch} notices other writers, takes a {@code LastLook} before a drop, and
  *       tells {@code OtherWriters}, which words the statement's warning.
  *   <li>{@code VersionUpsert} adds the rows whose stored rows have no higher version.
- *   <li>{@code MergeCommit} checks the rows of a MERGE or an UPDATE for its {@code MergeUpsert},
- *       or for its {@code MergeRewrite} if it deletes rows.
+ *   <li>{@code MergeCommit} checks the rows of a MERGE or an UPDATE for its {@code MergeUpsert}, or
+ *       for its {@code MergeRewrite} if it deletes rows.
  *   <li>Rows that share a partition: {@code Rewrite} finds such partitions, and {@code
  *       PartitionRewrite} inserts their {@code Survivors} again after a {@code QuietPeriod}, whose
  *       length follows the {@code CommitRhythm}.

@@ -2,7 +2,6 @@ package org.questdbsf.staged.request;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -80,8 +79,7 @@ public record BeforeImage(ReadMark mark, TableDescription table, RowSet rows, bo
   public String hashes(TimeRanges times) {
     return isCopy
         ? "SELECT %s FROM %s"
-            .formatted(
-                Checksums.shortHash(table), RowSet.of(times).from(table.named(mark.name())))
+            .formatted(Checksums.shortHash(table), RowSet.of(times).from(table.named(mark.name())))
         : "SELECT * FROM " + identifier(mark.name());
   }
 }

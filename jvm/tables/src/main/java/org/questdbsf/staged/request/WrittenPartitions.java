@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Partitioning;
 import org.questdbsf.metadata.RecordedPartitioning;
-import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Partitions;
@@ -23,10 +22,9 @@ import org.questdbsf.staged.server.TimeRanges;
  * those of each combination that has a new row. Ticker A on Monday and ticker B on Tuesday leave
  * A's Tuesday alone.
  *
- * <p>The day is a part of the combination if a user has named the designated timestamp. If the
- * connector has guessed it, or the server fills it, the job knows only its own partition columns,
- * and they alone decide, as in Spark. A user who has named the timestamp, but left it out of the
- * partitioning, may mean either, so the write is rejected if the results differ.
+ * <p>The day is a part of the combination, unless the server fills the timestamp. If the partition
+ * columns omit the time, Spark would also delete a combination's other days. The write is then
+ * rejected if there are any.
  */
 public final class WrittenPartitions {
   private static final int MAX_PARTITIONS = 200_000;
@@ -61,9 +59,7 @@ public final class WrittenPartitions {
     TableDescription table = days.table();
     StagingSql db = days.db();
     this.values = valuesOf(table, mode.partitioning());
-    this.byDays =
-        mode.partitioning().includesTime()
-            || !(timedByServer || RecordedTypes.isTimeGuessed(db.sql(), db.host(), table));
+    this.byDays = mode.partitioning().includesTime() || !timedByServer;
     String time = StagingSql.statement("s.%s", table.designated().orElseThrow());
     String period =
         byDays

@@ -42,10 +42,7 @@ public record Checksums(
     String query =
         ("SELECT cast(timestamp_floor('%s', s.%s) AS long), count(),"
                 + " sum(cast(concat('0x', %s) AS long256)) FROM ")
-            .formatted(
-                unit.stride(),
-                identifier(table.designated().orElseThrow()),
-                hash(table));
+            .formatted(unit.stride(), identifier(table.designated().orElseThrow()), hash(table));
     Map<Instant, BigInteger> sums = new HashMap<>();
     for (TimeRanges slice : db.slices(table, times, db.count(table, times), SLICE_ROWS)) {
       for (List<Object> row : db.readAfterReplay(query + rows.within(slice).from(table))) {
