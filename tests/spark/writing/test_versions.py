@@ -105,7 +105,7 @@ def test_a_replay_skips_outdated_rows(spark, server, table, options, tmp_path):
 def test_a_replay_skips_the_outdated_rows_of_frames(spark, server, table, options, tmp_path):
     server.script(nack={"status": 3, "message": "no", "times": None})
     append(changes(spark.range(5)), options, dead_letter_dir=str(tmp_path), on_schema_error="drop")
-    server.script(nack=None)
+    server.script(reset=True)
     assert_replay_merges(server, table, tmp_path)
 
 
