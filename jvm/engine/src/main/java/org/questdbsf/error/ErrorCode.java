@@ -217,7 +217,7 @@ public enum ErrorCode {
   DYNAMIC_OVERWRITE_KEEPS_DAYS(
       "A dynamic overwrite would replace several days of a week, month or year by which the table"
           + " is partitioned, and keep old rows of its other days. Or it would keep other days of a"
-          + " partition, in a table whose partition columns omit its declared timestamp.",
+          + " partition, in a table whose partition columns omit its timestamp.",
       "Name the time range in `replaceWhere`. With `allow`, the other days keep their rows."),
 
   VIEW_HISTORY_LOST(

@@ -177,7 +177,7 @@ class MergeCommitTest extends WithDays {
     create(KEYS);
     sql("INSERT INTO {} SELECT '2026-01-12T07', 'k' || x, 0, null FROM long_sequence(30000)");
     DrivenWrite write = reading();
-    assertTrue(wasSent("LIMIT 0"));
+    assertFalse(wasSent("md5"));
     sql("INSERT INTO {} VALUES ('2026-01-12T05', '%s', 1, 'other')".formatted(key));
     if (conflicts) {
       assertRefused("changed a row that this MERGE", () -> merge(write, 1, UPDATE));

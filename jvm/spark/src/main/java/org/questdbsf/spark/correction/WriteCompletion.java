@@ -43,7 +43,6 @@ final class WriteCompletion {
   private final SfException refusal;
   private final OptionDraft draft;
   private boolean tableIsMissing;
-
   @Nullable private TableDescription live; // null if the table is missing, or nobody has told
 
   WriteCompletion(FormatWrite write, FormatWrite.Mode mode, SfException refusal) {
@@ -57,7 +56,6 @@ final class WriteCompletion {
 
   /** Takes each step even if an earlier one has failed, so that the error names every problem. */
   OptionDraft complete() {
-
     draft.check(draft::requireAddr);
     draft.check(this::replacePath);
     draft.check(this::findTable);

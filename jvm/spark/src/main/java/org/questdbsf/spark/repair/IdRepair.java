@@ -70,7 +70,6 @@ final class IdRepair {
           rows,
           SaveMode.Overwrite,
           scratch.options().with(SfOption.PARTITION_OVERWRITE_MODE, "static"));
-
       copyMissing(scratch, table, scratch.columns(given, variation.columns()));
     }
   }

@@ -3,6 +3,7 @@ package org.questdbsf.staged.request;
 import static org.questdbsf.metadata.Sql.identifier;
 
 import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Checksums;
@@ -46,7 +47,7 @@ public record BeforeImage(ReadMark mark, TableDescription table, RowSet rows, bo
   void take() throws SqlFailure, InterruptedException {
     StagingSql db = mark.db();
     if (isCopy) {
-      mark.createAs("SELECT %s FROM %s s LIMIT 0".formatted(columns(), identifier(table.name())));
+      mark.create(columns());
     } else {
       mark.create();
     }
@@ -55,7 +56,7 @@ public record BeforeImage(ReadMark mark, TableDescription table, RowSet rows, bo
         "INSERT INTO %s SELECT %s FROM %s"
             .formatted(
                 identifier(mark.name()),
-                isCopy ? columns() : Checksums.shortHash(table),
+                isCopy ? names() : Checksums.shortHash(table),
                 rows.from(table));
     db.repeatIfAnswerIsLost(() -> db.runAfterReplay(fill));
   }
@@ -63,11 +64,12 @@ public record BeforeImage(ReadMark mark, TableDescription table, RowSet rows, bo
   /** A symbol's text has the same hash, and needs no dictionary. */
   private String columns() {
     return table.columns().entrySet().stream()
-        .map(
-            column ->
-                (column.getValue().equals("SYMBOL") ? "cast(s.%1$s AS string) %1$s" : "s.%s")
-                    .formatted(identifier(column.getKey())))
+        .map(one -> identifier(one.getKey()) + " " + one.getValue().replace("SYMBOL", "STRING"))
         .collect(Collectors.joining(","));
+  }
+
+  private String names() {
+    return table.columns().keySet().stream().map(Sql::identifier).collect(Collectors.joining(","));
   }
 
   /** Throws if a rewrite has dropped the image. */

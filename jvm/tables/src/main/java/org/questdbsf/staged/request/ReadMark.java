@@ -89,12 +89,11 @@ public record ReadMark(StagingSql db, String name) {
   }
 
   void create() throws SqlFailure, InterruptedException {
-    db.create(name, statement("CREATE TABLE %s (row_hash LONG)", name));
+    create("row_hash LONG");
   }
 
-  /** Creates the mark with the columns of a query. */
-  void createAs(String query) throws SqlFailure, InterruptedException {
-    db.create(name, statement("CREATE TABLE %s AS (", name) + query + ")");
+  void create(String columns) throws SqlFailure, InterruptedException {
+    db.create(name, statement("CREATE TABLE %s (", name) + columns + ")");
   }
 
   /** Drops the mark. Works on an interrupted thread too, and only logs a failure. */
