@@ -13,6 +13,8 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.codehaus.commons.compiler.CompileException;
 import org.codehaus.janino.SimpleCompiler;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.staged.request.RowMerge;
 
 /**
@@ -44,7 +46,8 @@ final class ChangeCommand {
       }
       """;
 
-  private static final Class<? extends LogicalPlan> COMPILED = compile();
+  private static final PerContext<Class<? extends LogicalPlan>> COMPILED =
+      PerContext.of(ChangeCommand::compile);
 
   private ChangeCommand() {}
 
@@ -83,7 +86,8 @@ final class ChangeCommand {
             .limit(isMerge ? COUNTS.size() : 1)
             .map(name -> Plans.alias(Plans.nullOf(DataTypes.LongType), name).toAttribute())
             .toList();
-    return Plans.construct(COMPILED, new Runner(change, columns), text, Scala.emptyMap());
+    Class<? extends LogicalPlan> command = COMPILED.in(EngineContext.shared());
+    return Plans.construct(command, new Runner(change, columns), text, Scala.emptyMap());
   }
 
   private static Class<? extends LogicalPlan> compile() {

@@ -76,10 +76,13 @@ public final class OneTask {
 
   /**
    * Sets the time zone and the place of dead letters, which a driver takes from its session. The
-   * table is new, so it takes all times, and the lane need not create it.
+   * table is new, so it takes all times, and the lane need neither create it nor look up its keys.
    */
   private static LaneSettings completed(LaneSettings checked) throws IOException {
     SfOptions options = checked.options();
+    if (options.isSet(SfOption.DEDUP_KEYS)) {
+      options = options.inheriting(SfOption.DEDUP_KEYS, options.get(SfOption.DEDUP_KEYS));
+    }
     DeadLetterDir letters = null;
     if (options.isSet(SfOption.DEAD_LETTER_DIR)) {
       Origin origin = new Origin(checked.queryId(), -1, "1", "0");
