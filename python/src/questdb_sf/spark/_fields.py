@@ -91,10 +91,9 @@ class OptionFields:
     """Column to use as the designated timestamp. It can be a Timestamp, TimestampNTZ, Date, ISO
     8601 string, Int, Long, Double or Decimal (see timestamp_unit), or a field of a struct, such
     as window.start. The value none creates a table with one row for each combination of
-    dedup_keys, unless a column has that name. Later writes to such a table need no option.
-    Otherwise required for streams unless server_timestamp is on. Default for a batch write: the
-    column with the same name as the table's designated timestamp, or for a new table the only
-    timestamp column.
+    dedup_keys, unless a column has that name. Default: the column with the same name as the
+    table's designated timestamp. For a new table, the connector chooses a column as the catalog
+    does.
     """
 
     server_timestamp: bool | None = None

@@ -288,6 +288,7 @@ public record TableSpec(
 
     private ConversionRules rules = ConversionRules.STRICT;
     private Map<String, RecordedType> sparkTypes;
+    private boolean keepsEveryRow;
 
     private Builder(String table) {
       this.table = table;
@@ -374,6 +375,12 @@ public record TableSpec(
       return this;
     }
 
+    /** For a staging table, which has no keys even if its timestamp is the hidden constant. */
+    public Builder keepingEveryRow() {
+      this.keepsEveryRow = true;
+      return this;
+    }
+
     private static String sqlName(QwpType type) {
       return Column.of("", type, Origin.CHECKED).sqlType();
     }
@@ -414,7 +421,7 @@ public record TableSpec(
      * hidden constant is added even to no keys, which tells the send loop that the rows have it.
      */
     private List<String> withDesignated(List<String> keys) {
-      if ((keys.isEmpty() && !HiddenTime.CONSTANT.equalsIgnoreCase(designated))
+      if ((keys.isEmpty() && (keepsEveryRow || !HiddenTime.CONSTANT.equalsIgnoreCase(designated)))
           || designated == null
           || keys.stream().anyMatch(designated::equalsIgnoreCase)) {
         return keys;

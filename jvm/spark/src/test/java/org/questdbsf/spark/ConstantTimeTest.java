@@ -80,13 +80,15 @@ class ConstantTimeTest {
   }
 
   @Test
-  void anOverwriteKeepsTheNewestVersion() {
+  void anOverwriteAndAnAppendKeepTheNewestVersion() {
     sql("CREATE TABLE @ (id INT, n INT) " + KEYED);
     save(
         "1 id, explode(array(2, 1)) n",
         "overwrite",
         Map.of("allow_truncate", "on", "version_column", "n"));
     assertRows("[[1,2]]");
+    save("explode(array(1, 2, 3)) id, 1 n", "append", Map.of("version_column", "n"));
+    assertRows("[[1,2], [2,1], [3,1]]");
   }
 
   @Test

@@ -204,7 +204,7 @@ public final class SenderSettings {
                 .flatMap(table -> table.columnType(column))
                 .flatMap(ColumnType::find)
                 .orElse(otherwise);
-    TableSpec.Builder spec = TableSpec.builder(name);
+    TableSpec.Builder spec = TableSpec.builder(name).keepingEveryRow();
     for (ColumnPlan column : plan.columns()) {
       ColumnType type = typeOf.apply(column.name(), column.target());
       spec.column(column.name(), type.type(), type.ddl());

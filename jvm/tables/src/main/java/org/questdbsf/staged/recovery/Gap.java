@@ -45,8 +45,9 @@ record Gap(StagedColumns columns, TimeRanges times, Cause cause, NewRows withNew
     static Cause unfinished(boolean hasSurvivors) {
       return new Cause(
           "If that write has failed, run it again: the next overwrite or DELETE on the table"
-              + " restores them, or says why it cannot. Run no other statement for them while that"
-              + " write is running.",
+              + " restores them, or says why it cannot. If a repeat would apply a change twice, as"
+              + " that of an additive MERGE would, run a DELETE that matches no row instead, which"
+              + " finishes that write. Run no other statement for them while it is running.",
           hasSurvivors);
     }
 

@@ -117,6 +117,13 @@ public final class UnfinishedRewrite {
             verdict.canInsert() || claim.isSuperseded() ? gapOf(db, table, write) : verdict.gap();
         return Optional.of(gap.warning().message()).filter(text -> gap.times().overlaps(times));
       }
+      // A recovery leaves new rows out of a partition that has only late rows. They are missing
+      // too.
+      if (verdict != null
+          && verdict.remainder().rowCountBefore() == SurvivorRecovery.DROPPED
+          && verdict.remainder().times().overlaps(times)) {
+        return ofWholePartitions(db, table, verdict.remainder()).map(Warning::message);
+      }
     }
     return Optional.empty();
   }

@@ -104,7 +104,7 @@ record PartitionValues(TableDescription table, List<String> columns) {
     table.designated().ifPresent(read::add);
     return new RowFilter(
         "CASE WHEN true AND %s THEN 1 ELSE 0 END = 1".formatted(condition),
-        "%s are those of a new row".formatted(columns),
+        "%s IN (the values of the new rows)".formatted(columns),
         read);
   }
 }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -79,7 +80,7 @@ public record RowChecks(
       throw Obstacle.of(
               ErrorCode.VALUE_INVALID,
               "%s new rows have the deduplication keys %s of rows that do not match the condition %s, and the table keeps only one row for each key"
-                  .formatted(shared, table.dedupKeys(), replaced.filter().shown()))
+                  .formatted(shared, HiddenTime.visibleKeys(table), replaced.filter().shown()))
           .advising(adviceOnSharedKeys(table));
     }
   }
