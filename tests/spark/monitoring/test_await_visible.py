@@ -123,7 +123,7 @@ def test_a_stream_answers_for_its_threads_and_for_no_other_write(
     def save(rows: Any) -> None:
         writer = rows.select("id", "ts").write.format("questdb-sf").mode("append")
         with suppress(Exception):
-            writer.save("absent", **options)
+            writer.save("absent", create_table="off", **options)
         writer.save(table, **options)
         write(spark, 0, options | {"table": "unrelated"})
 

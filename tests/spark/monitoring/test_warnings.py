@@ -261,9 +261,11 @@ def test_units_and_nulls_apply_once_their_columns_have_the_type(
     assert len(warned()) == len(idle)
 
 
-def test_a_warning_of_the_start_is_logged_once_and_is_an_event(spark, options, spark_log):
+def test_a_warning_of_the_start_is_logged_once_and_is_an_event(spark, server, options, spark_log):
     events = []
     del options["timestamp"]
+    columns = "(id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
+    server.sql(f"CREATE TABLE {options['table']} {columns}")
 
     def of_this_write():
         """Earlier tests' streams may still announce something, but none of them starts."""
