@@ -149,7 +149,10 @@ class MergeRewriteTest extends WithMeters {
 
   @Test
   void aLateRowDoesNotHideAGapWithoutSurvivors() throws Exception {
-    sql("CREATE TABLE {} (ts TIMESTAMP, k SYMBOL, v LONG, note VARCHAR) TIMESTAMP(ts) PARTITION BY DAY WAL " + KEYS);
+    sql(
+        "CREATE TABLE {} (ts TIMESTAMP, k SYMBOL, v LONG, note VARCHAR) TIMESTAMP(ts) PARTITION BY"
+            + " DAY WAL "
+            + KEYS);
     sql("INSERT INTO {} VALUES ('2026-01-11T05', 'a', 1, ''), ('2026-01-11T05', 'b', 1, '')");
     gateway.answer(INSERT + " INTO \"" + table + '"', new Answer(504, "timed out"));
     List<String> newRows = List.of(NEW_ROWS.get(0), "'2026-01-11T05', 'c', 1, 'inserted'");
