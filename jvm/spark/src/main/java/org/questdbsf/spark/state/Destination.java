@@ -93,6 +93,9 @@ final class Destination {
   /** Since when the driver holds back a batch to wait for a server; null while it does not. */
   @Nullable Instant batchHeldSince;
 
+  /** Whether a server has answered an executor, also during an earlier write of foreachBatch. */
+  private boolean wasEverAnswered;
+
   Destination(LaneGroup group, QueryState query) {
     this.group = group;
     this.query = query;
@@ -179,6 +182,7 @@ final class Destination {
         linkByExecutor.computeIfAbsent(snapshot.executor(), key -> new ExecutorLink(healthAtStart));
     long serverAnswers = ExecutorLink.answersIn(increase);
     link.recordReport(snapshot, serverAnswers);
+    wasEverAnswered |= serverAnswers > 0;
     Health health = snapshot.health();
     if (health.isOk() && isRecoveryUnproven(link, snapshot)) {
       return;
@@ -297,7 +301,8 @@ final class Destination {
   private void countReconnectIfBatchWasHeld() {
     // The driver counts its attempts only while it holds back a batch, and its successes likewise.
     boolean heldForOutage = batchHeldSince != null && !healthOnDriver.isOk();
-    boolean wasConnectedBefore = healthAtStart.isOk(); // a first connection is no reconnect
+    // A first connection is no reconnect.
+    boolean wasConnectedBefore = healthAtStart.isOk() || wasEverAnswered;
     if (heldForOutage && wasConnectedBefore) {
       query.count(
           newestWrite,

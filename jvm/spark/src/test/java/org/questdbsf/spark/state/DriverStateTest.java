@@ -13,6 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.Planned;
@@ -189,6 +191,18 @@ class DriverStateTest {
         events.stream().map(event -> event.message().split(" ")[0]).toList());
     write.apply(DriverState::serverAnswered);
     assertEquals(1, write.value(SfMetric.RECONNECTS_SUCCEEDED));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void anOutageAtTheStartEndsWithAReconnectOnlyAfterAnEarlierAnswer(int framesSent) {
+    new Reports("1").at(1, 1).with(SENT, framesSent).to(write);
+    write.apply(
+        (state, own) -> state.writeChecked(own, own.spec, "started", "down", CauseKind.OTHER));
+    write.driverFailed(
+        new Health(Kind.RECONNECTING, driver.clock.now(), "down", "db:9000", 1), true);
+    write.apply(DriverState::serverAnswered);
+    assertEquals(framesSent, write.value(SfMetric.RECONNECTS_SUCCEEDED));
   }
 
   @Test
