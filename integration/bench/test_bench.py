@@ -87,6 +87,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "group_vs_query",
         "replace_100_vs_10",
         "merge_vs_delta",
+        "merge_keys_vs_delta",
         "read_day_bytes",
         "join_bytes",
     ]

@@ -22,6 +22,7 @@ EXCEPTIONS: dict[str, str] = {
     "sink atomic: lacks default=off": "with its duplicates, set `atomic=off`",
     "sink create_table: lacks default=off": "set `create_table=off`",
     "sink allow_truncate: lacks default=off": "set `allow_truncate=off`",
+    "merge.md: printed": "reads the result of a `MERGE` or `UPDATE`",
 }
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 

@@ -49,6 +49,7 @@ WITH_SPARK = {
     DOCS / "java-api.md": [],
     DOCS / "overwriting.md": [printed("overwriting.md")],
     DOCS / "merge.md": [],
+    DOCS / "dimensions.md": [],
     DOCS / "views.md": ["|36.0|"],
     DOCS / "migration.md": [":30:00| tea|  4.5|"],
 }
