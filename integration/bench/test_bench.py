@@ -92,7 +92,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 19
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 20
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:
