@@ -158,7 +158,7 @@ release: setup ## dry-run a release and check that the build is reproducible; AR
 
 ##@ The machine
 
-setup: ## install JDK 17, Gradle 9 and .venv if they are missing
+setup: ## install the JDKs, Gradle 9 and .venv if they are missing
 	@tools/setup.sh system venv
 
 docker: build ## start Docker if needed and build the image for `make integration`

@@ -29,21 +29,26 @@ checksum() { # md5|sha1|sha256
   fi | cut -d' ' -f1
 }
 
-# Prints the home of a JDK of at least 17: JAVA_HOME, the one on the path, or another that is installed.
-find_jdk() {
-  local home version
-  for home in "${JAVA_HOME:-}" "$(real_path "$(command -v javac || true)" | sed 's,/bin/javac$,,')" \
-    $(ls -d /usr/lib/jvm/*17* /usr/lib/jvm/*2[0-9]* 2>/dev/null) \
-    "$(/usr/libexec/java_home -v 17+ 2>/dev/null || true)" \
-    {/opt/homebrew,/usr/local}/opt/openjdk{@17,@21,}/libexec/openjdk.jdk/Contents/Home; do
+property() { sed -n "s/^$1=//p" "$REPO/gradle.properties"; }
+BUILD_JAVA=$(property buildJava)
+OLDEST_JAVA=$(property javaRelease)
+
+# Prints the home of a JDK: JAVA_HOME, the one on the path, or another that is installed.
+find_jdk() { # [LEAST [MOST]], by default that of the build or later
+  local home version least=${1:-$BUILD_JAVA} most=${2:-999}
+  for home in "${JAVA_HOME:-}" "$(real_path "$(command -v javac || true)" | sed 's,/bin/javac$,,')" /usr/lib/jvm/* \
+    "$(/usr/libexec/java_home -v "$least" 2>/dev/null || true)" \
+    {/opt/homebrew,/usr/local}/opt/openjdk{@$least,}/libexec/openjdk.jdk/Contents/Home; do
     # Apple's /usr/bin/java only starts the Java of JAVA_HOME, so it would start itself.
     if is_macos && [ "$home" = /usr ]; then continue; fi
     [ -n "$home" ] && [ -x "$home/bin/javac" ] || continue
     version=$("$home/bin/javac" -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')
-    [ "${version:-0}" -ge 17 ] && { printf '%s' "$home"; return 0; }
+    [ "${version:-0}" -ge "$least" ] && [ "$version" -le "$most" ] && { printf '%s' "$home"; return 0; }
   done
   return 1
 }
+
+find_oldest_jdk() { find_jdk "$OLDEST_JAVA" "$OLDEST_JAVA"; }
 
 if jdk=$(find_jdk); then
   export JAVA_HOME=$jdk PATH="$jdk/bin:$PATH"

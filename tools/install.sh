@@ -12,7 +12,7 @@ uv() { "$REPO/.venv/bin/uv" pip install -q --python "$python" "$@"; }
 
 # uv does not read pip's settings, so it must not bypass a configured index or proxy.
 if ! [[ $("$REPO/.venv/bin/python" -m pip config list) =~ index|proxy ]]; then
-  if [ -x "$REPO/.venv/bin/uv" ] || pip install uv==0.13.15; then
+  if [ -x "$REPO/.venv/bin/uv" ] || pip install uv==0.14.1; then
     # Versions are pinned, so what the cache holds needs no second download.
     if uv --offline "$@" 2>/dev/null || uv "$@"; then
       exit 0

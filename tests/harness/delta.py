@@ -1,4 +1,4 @@
-"""Sessions with Delta Lake, which needs a Spark of its own."""
+"""Sessions with Delta Lake, which has an environment of its own."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 from tests.harness.server import REPOSITORY
 
-PYTHON = REPOSITORY / "build/venvs/4.2/bin/python"
+PYTHON = REPOSITORY / "build/venvs/4.3/bin/python"
 """``tools/setup.sh delta`` installs it."""
 
 

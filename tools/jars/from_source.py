@@ -35,7 +35,7 @@ _OF_ENGINE = (
 _SPARK = "org.apache.spark:spark-sql_${scalaBinary}:${sparkVersion}"
 _OF_TESTS = (
     "org.junit.jupiter:junit-jupiter:${junitVersion} com.tngtech.archunit:archunit:${archunitVersion} "
-    "org.junit.platform:junit-platform-console:${junitPlatformVersion}"
+    "org.junit.platform:junit-platform-console:${junitVersion}"
 )
 _NOT_OF_SPARK = (
     "org.rocksdb:* org.apache.hadoop:hadoop-client-runtime io.netty:* org.apache.arrow:* org.apache.avro:* "

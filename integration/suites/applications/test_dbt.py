@@ -15,7 +15,7 @@ from tests.harness.waiting import PATIENCE_SECONDS
 
 pytestmark = pytest.mark.nightly
 
-DBT = REPOSITORY / "build/venvs/4.2/bin/dbt"
+DBT = REPOSITORY / "build/venvs/4.3/bin/dbt"
 ROWS = "SELECT count(*) n, sum(v) v, ts, to_date(ts) day FROM {{ ref('events') }}"
 MODELS = {
     "events": "{{ config(materialized='ephemeral', event_time='ts') }} SELECT * FROM public.raw",

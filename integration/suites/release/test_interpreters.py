@@ -1,4 +1,4 @@
-"""Tests the package without Spark, in a fresh environment for each installed Python from 3.10 to 3.13."""
+"""Tests the package without Spark, in a fresh environment for each installed Python from 3.10 to 3.15."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.nightly
 REPO = Path(__file__).resolve().parents[3]
 PINS = REPO / "tools/requirements-spark.txt"
 TEST_TOOLS = ("pytest", "pytest-timeout", "requests")
-MINORS = range(10, 14)
+MINORS = range(10, 16)
 TESTS = ("test_slots.py", "test_slot_commands.py", "test_frames.py", "test_spark_api.py")
 
 

@@ -58,8 +58,11 @@ class IdleJobTest {
         }
       };
 
+  /** Spark tells a cancelled job before it announces the end, so the last one may still show. */
   @BeforeEach
-  void listen() throws TimeoutException {
+  void listen() throws TimeoutException, InterruptedException {
+    context.listenerBus().waitUntilEmpty();
+    Await.until("no job is left", () -> context.statusTracker().getActiveJobIds().length == 0);
     context.listenerBus().waitUntilEmpty();
     context.addSparkListener(listener);
   }
