@@ -38,12 +38,11 @@ final class PackageRules {
     packages
         .lines()
         .map(line -> List.of(line.trim().split("\\s+")))
-        .forEach(
-            words -> {
-              Set<String> known = Set.copyOf(words.subList(1, words.size()));
-              assertTrue(mayKnow.keySet().containsAll(known), words + ": only packages below");
-              mayKnow.put(words.get(0), known);
-            });
+        .forEach(words -> {
+          Set<String> known = Set.copyOf(words.subList(1, words.size()));
+          assertTrue(mayKnow.keySet().containsAll(known), words + ": only packages below");
+          mayKnow.put(words.get(0), known);
+        });
   }
 
   void packagesAreThoseOfTheList() {

@@ -114,14 +114,13 @@ public final class LookupBench {
     ExecutorService threads = Executors.newFixedThreadPool(lanes);
     List<Callable<Void>> all = new ArrayList<>();
     for (TableWatch check : checks) {
-      all.add(
-          () -> {
-            while (System.nanoTime() - end < 0) {
-              lookUp(check, load);
-              LockSupport.parkNanos(FRAME_NANOS);
-            }
-            return null;
-          });
+      all.add(() -> {
+        while (System.nanoTime() - end < 0) {
+          lookUp(check, load);
+          LockSupport.parkNanos(FRAME_NANOS);
+        }
+        return null;
+      });
     }
     List<Future<Void>> running = new ArrayList<>();
     all.forEach(lane -> running.add(threads.submit(lane)));

@@ -113,10 +113,9 @@ final class AddedColumns {
     table.columns().keySet().forEach(column -> columns.remove(Names.fold(column)));
     columns
         .values()
-        .removeIf(
-            one ->
-                one.transaction <= log.applied()
-                    || one.identity != null && !one.identity.equals(table.identity()));
+        .removeIf(one ->
+            one.transaction <= log.applied()
+                || one.identity != null && !one.identity.equals(table.identity()));
     if (columns.isEmpty()) {
       byTable.remove(name);
     }

@@ -320,14 +320,13 @@ final class ConnectionTables implements TableWatch {
     newest
         .digests()
         .tables()
-        .forEach(
-            (name, digest) -> {
-              WatchedTable one = watched.get(name);
-              KnownTable.Checked last = one == null ? null : one.table.checked.get(endpoint);
-              if (last != null && one.spec != null) {
-                take(digest, one, last.seen());
-              }
-            });
+        .forEach((name, digest) -> {
+          WatchedTable one = watched.get(name);
+          KnownTable.Checked last = one == null ? null : one.table.checked.get(endpoint);
+          if (last != null && one.spec != null) {
+            take(digest, one, last.seen());
+          }
+        });
   }
 
   private void take(TableDigests.Digest digest, WatchedTable one, TableState seen) {

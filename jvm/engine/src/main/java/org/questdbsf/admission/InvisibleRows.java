@@ -56,10 +56,9 @@ final class InvisibleRows {
   /** Takes the position of the table's log, as a lookup of this time has found it. */
   synchronized void seen(long applied, long logged, long at) {
     // A transaction that the log still lacks was another server's, or another table's.
-    groups.removeIf(
-        group ->
-            group.transaction <= applied
-                || group.transaction > logged && at - group.lastAt >= GRACE_NANOS);
+    groups.removeIf(group ->
+        group.transaction <= applied
+            || group.transaction > logged && at - group.lastAt >= GRACE_NANOS);
     late = !groups.isEmpty() && at - groups.getFirst().lastAt >= GRACE_NANOS;
     looked(at);
   }

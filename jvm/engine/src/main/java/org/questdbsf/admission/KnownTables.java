@@ -265,11 +265,10 @@ public final class KnownTables {
 
   /** Runs an inquiry, unless the server is unavailable. It ends if an answer takes long. */
   public void inquire(TableState table, Inquiry inquiry) throws InterruptedException {
-    briefly(
-        within -> {
-          inquiry.of(new StoredValues(within, server, table.table()));
-          return table;
-        });
+    briefly(within -> {
+      inquiry.of(new StoredValues(within, server, table.table()));
+      return table;
+    });
   }
 
   private interface Question {

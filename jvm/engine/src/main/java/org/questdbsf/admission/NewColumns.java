@@ -54,12 +54,11 @@ final class NewColumns {
   /** Records that the server will have these columns once it has acknowledged a frame. */
   void addedBy(long fsn, Map<String, ColumnType> columns) {
     unacknowledged.removeIf(earlier -> earlier.fsn == fsn); // a frame may be converted again
-    columns.forEach(
-        (name, type) -> {
-          if (!name.equals(TableSpec.DESIGNATED)) {
-            unacknowledged.add(new Addition(name, type, fsn));
-          }
-        });
+    columns.forEach((name, type) -> {
+      if (!name.equals(TableSpec.DESIGNATED)) {
+        unacknowledged.add(new Addition(name, type, fsn));
+      }
+    });
   }
 
   /** Takes the next addition that an OK through this frame covers; null if there is none. */
@@ -74,10 +73,8 @@ final class NewColumns {
   /** Whether a fresh description lacks a column whose frame the server has applied. */
   boolean areMissingFrom(TableDescription seen, TableCache.Log log) {
     return acks.entrySet().stream()
-        .anyMatch(
-            ack ->
-                ack.getValue().transaction <= log.applied()
-                    && seen.columnType(ack.getKey()).isEmpty());
+        .anyMatch(ack ->
+            ack.getValue().transaction <= log.applied() && seen.columnType(ack.getKey()).isEmpty());
   }
 
   /**

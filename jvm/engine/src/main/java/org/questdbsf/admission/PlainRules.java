@@ -147,23 +147,20 @@ public final class PlainRules {
     return Optional.ofNullable(types.get(Names.fold(column)))
         .flatMap(ColumnType::find)
         .flatMap(stored -> TextColumn.of(name, column, table.dedupKeys(), stored, values))
-        .map(
-            text ->
-                mismatch(
-                    ("Column '%s' of table '%s' is %s, so its %s values would be stored and"
-                            + " compared as text. If that is intended, write them as strings."
-                            + " Otherwise %s.")
-                        .formatted(
-                            column, name, text.fix().from().ddl(), type, text.fix().advice())));
+        .map(text ->
+            mismatch(
+                ("Column '%s' of table '%s' is %s, so its %s values would be stored and"
+                        + " compared as text. If that is intended, write them as strings."
+                        + " Otherwise %s.")
+                    .formatted(column, name, text.fix().from().ddl(), type, text.fix().advice())));
   }
 
   /** The error if the table has other keys than a request to create it; otherwise empty. */
   public static Optional<SfException> otherKeys(TableSpec spec, TableDescription table) {
     return Optional.ofNullable(table)
         .flatMap(found -> DeclaredKeys.problem(spec, found))
-        .map(
-            problem ->
-                mismatch("Table '%s' is incompatible: %s.".formatted(table.name(), problem)));
+        .map(problem ->
+            mismatch("Table '%s' is incompatible: %s.".formatted(table.name(), problem)));
   }
 
   private static String zero(QwpType type) {

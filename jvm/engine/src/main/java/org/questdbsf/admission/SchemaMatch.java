@@ -90,13 +90,12 @@ public final class SchemaMatch {
     if (!spec.uncastZones().isEmpty() && state.recorded() != null) {
       state
           .recorded()
-          .forEach(
-              (name, type) -> {
-                addCast(Names.fold(name), type);
-                if (isDesignated(name)) {
-                  addCast(TableSpec.DESIGNATED, type);
-                }
-              });
+          .forEach((name, type) -> {
+            addCast(Names.fold(name), type);
+            if (isDesignated(name)) {
+              addCast(TableSpec.DESIGNATED, type);
+            }
+          });
     }
   }
 
@@ -339,11 +338,8 @@ public final class SchemaMatch {
     }
     boolean asItIs =
         steps.stream()
-            .allMatch(
-                step ->
-                    step.converter() == null
-                        && step.nullFault() == null
-                        && step.timeCheck() == null);
+            .allMatch(step ->
+                step.converter() == null && step.nullFault() == null && step.timeCheck() == null);
     IntFunction<ConvertedFrame.Fault> faults = unchecked == null ? null : unchecked.faults(frame);
     return asItIs && faults == null
         ? Optional.empty()
@@ -387,13 +383,12 @@ public final class SchemaMatch {
     block.columns().forEach(column -> types.put(column.name(), column.type()));
     types.put("", time);
     Map<String, ValueCheck> checks = new HashMap<>();
-    types.forEach(
-        (name, type) -> {
-          if (type != null && target(name).isPresent() && !takesAll(name, type)) {
-            ColumnRules rules = rulesOrPlain(name, target(name).get());
-            checks.put(Names.fold(name), new ValueCheck(type, rules, converter(rules, name)));
-          }
-        });
+    types.forEach((name, type) -> {
+      if (type != null && target(name).isPresent() && !takesAll(name, type)) {
+        ColumnRules rules = rulesOrPlain(name, target(name).get());
+        checks.put(Names.fold(name), new ValueCheck(type, rules, converter(rules, name)));
+      }
+    });
     return Optional.of(checks);
   }
 

@@ -251,11 +251,9 @@ final class TableDdl {
   private static String partition(String unit) {
     String advice = "use HOUR, DAY, WEEK, MONTH or YEAR, or 5, 10, 15, 20 or 30 MINUTES.";
     return PartitionUnit.find(unit)
-        .orElseThrow(
-            () ->
-                new SfException(
-                    ErrorCode.CONFIG_INVALID_VALUE,
-                    "partition_by=" + unit + " is invalid; " + advice))
+        .orElseThrow(() ->
+            new SfException(
+                ErrorCode.CONFIG_INVALID_VALUE, "partition_by=" + unit + " is invalid; " + advice))
         .sql();
   }
 

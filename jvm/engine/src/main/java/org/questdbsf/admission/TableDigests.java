@@ -67,16 +67,15 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
     Map<String, Digest> digests = new HashMap<>();
     found
         .tables()
-        .forEach(
-            (name, state) -> {
-              Optional.ofNullable(state.table()).ifPresent(described);
-              TableCache.Log log = found.logs().get(name);
-              long value = state.table() != null && log.settled() ? state.digest() : -1;
-              digests.put(
-                  name,
-                  new Digest(
-                      value, state.readOnly(), state.newestMicros(), log.applied(), log.logged()));
-            });
+        .forEach((name, state) -> {
+          Optional.ofNullable(state.table()).ifPresent(described);
+          TableCache.Log log = found.logs().get(name);
+          long value = state.table() != null && log.settled() ? state.digest() : -1;
+          digests.put(
+              name,
+              new Digest(
+                  value, state.readOnly(), state.newestMicros(), log.applied(), log.logged()));
+        });
     long age = clock.nanoTime() - found.began() - found.nanos();
     return new TableDigests(
         host, clock.epochMillis() - TimeUnit.NANOSECONDS.toMillis(age), digests);

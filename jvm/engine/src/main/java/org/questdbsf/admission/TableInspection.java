@@ -184,13 +184,12 @@ final class TableInspection {
 
   private static boolean needsConversion(TableSpec spec, TableDescription table) {
     return spec.columns().stream()
-        .anyMatch(
-            column ->
-                table
-                    .columnType(column.name())
-                    .flatMap(ColumnType::find)
-                    .filter(type -> type.type() != column.type())
-                    .isPresent());
+        .anyMatch(column ->
+            table
+                .columnType(column.name())
+                .flatMap(ColumnType::find)
+                .filter(type -> type.type() != column.type())
+                .isPresent());
   }
 
   private TableCache.Need fromNow(TableCache.Need need) {

@@ -222,12 +222,11 @@ public final class ConnectString {
   static String format(Map<ConnectKey, String> values) {
     boolean tls = values.getOrDefault(ConnectKey.TLS, "off").matches("(?i)on|true");
     StringBuilder out = new StringBuilder(tls ? "wss::" : "ws::");
-    values.forEach(
-        (key, value) -> {
-          if (key != ConnectKey.TLS) {
-            out.append(key.key()).append('=').append(value.replace(";", ";;")).append(';');
-          }
-        });
+    values.forEach((key, value) -> {
+      if (key != ConnectKey.TLS) {
+        out.append(key.key()).append('=').append(value.replace(";", ";;")).append(';');
+      }
+    });
     return out.toString();
   }
 

@@ -46,11 +46,10 @@ record ProxyRoute(SecretRef proxy, String username, SecretRef password) implemen
         text.equalsIgnoreCase(SYSTEM)
             ? ofSystem(server, tls ? "https" : "http", System.getenv())
             : Optional.of(tunnel(text, "proxy"));
-    return found.map(
-        it ->
-            username == null
-                ? it
-                : new Tunnel(it.proxy(), Credentials.basic(username, password.resolve())));
+    return found.map(it ->
+        username == null
+            ? it
+            : new Tunnel(it.proxy(), Credentials.basic(username, password.resolve())));
   }
 
   /** The JVM's proxy if it has one for the scheme, and otherwise that of the environment. */

@@ -64,14 +64,13 @@ public final class ConversionOptions {
     Map<String, String> folded = new HashMap<>();
     byName.forEach((name, value) -> folded.put(Names.fold(name), value));
     Map<String, String> values = new HashMap<>();
-    folded.forEach(
-        (name, value) -> {
-          String column = Names.fold(columns.apply(name));
-          String other = values.put(column, value);
-          if (other != null && !other.equals(value)) {
-            throw namedTwice(option, column);
-          }
-        });
+    folded.forEach((name, value) -> {
+      String column = Names.fold(columns.apply(name));
+      String other = values.put(column, value);
+      if (other != null && !other.equals(value)) {
+        throw namedTwice(option, column);
+      }
+    });
     return values;
   }
 

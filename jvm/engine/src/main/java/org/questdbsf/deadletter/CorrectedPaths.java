@@ -25,25 +25,23 @@ final class CorrectedPaths {
    */
   static MessageLayout of(MessageLayout recorded, Map<String, String> paths) {
     List<Column> columns = new ArrayList<>(recorded.columns());
-    paths.forEach(
-        (field, path) -> {
-          boolean found = false;
-          for (int i = 0; i < columns.size(); i++) {
-            Column column = recorded.columns().get(i);
-            int depth = depthIn(field, column);
-            if (depth >= 0) {
-              columns.set(i, moved(column, depth, path, recorded.rows()));
-              found = true;
-            }
-          }
-          if (!found) {
-            throw new SfException(
-                ErrorCode.CONFIG_INVALID_VALUE,
-                "json_fields names '%s', but the letter's fields are %s; put one of them before the path"
-                    .formatted(
-                        Escaping.excerpt(field), columns.stream().map(Column::name).toList()));
-          }
-        });
+    paths.forEach((field, path) -> {
+      boolean found = false;
+      for (int i = 0; i < columns.size(); i++) {
+        Column column = recorded.columns().get(i);
+        int depth = depthIn(field, column);
+        if (depth >= 0) {
+          columns.set(i, moved(column, depth, path, recorded.rows()));
+          found = true;
+        }
+      }
+      if (!found) {
+        throw new SfException(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            "json_fields names '%s', but the letter's fields are %s; put one of them before the path"
+                .formatted(Escaping.excerpt(field), columns.stream().map(Column::name).toList()));
+      }
+    });
     return new MessageLayout(
         recorded.zone(), recorded.rows(), recorded.nulls(), columns, recorded.keys());
   }

@@ -111,12 +111,11 @@ record Letter(
   private static Map<String, String> texts(Object object) {
     Map<String, String> texts = new HashMap<>();
     if (object instanceof Map<?, ?> map) {
-      map.forEach(
-          (key, value) -> {
-            if (value instanceof String text) {
-              texts.put((String) key, text);
-            }
-          });
+      map.forEach((key, value) -> {
+        if (value instanceof String text) {
+          texts.put((String) key, text);
+        }
+      });
     }
     return texts;
   }

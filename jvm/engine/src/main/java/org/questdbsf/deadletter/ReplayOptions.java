@@ -63,12 +63,11 @@ public final class ReplayOptions {
   /** A letter has its columns after flattening and cleaning. An option may use the old names. */
   private String column(String name) {
     return Stream.of(name, name.replace('.', '_'))
-        .flatMap(
-            flat ->
-                Stream.of(
-                    Names.cleanColumn(flat, Short.MAX_VALUE),
-                    Names.cleanColumn(flat, USUAL_NAME_BYTES),
-                    flat))
+        .flatMap(flat ->
+            Stream.of(
+                Names.cleanColumn(flat, Short.MAX_VALUE),
+                Names.cleanColumn(flat, USUAL_NAME_BYTES),
+                flat))
         .map(Names::fold)
         .filter(foldedColumns::contains)
         .findFirst()

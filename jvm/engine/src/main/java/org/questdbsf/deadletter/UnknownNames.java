@@ -76,12 +76,11 @@ public final class UnknownNames {
       return;
     }
     String unit = rules.unitOf(column);
-    unknownUnits.forEach(
-        (name, other) -> {
-          if (!ConversionRules.UNITS.contains(unit) || (!plausible && !other.equals(unit))) {
-            throw error(UNITS, name);
-          }
-        });
+    unknownUnits.forEach((name, other) -> {
+      if (!ConversionRules.UNITS.contains(unit) || (!plausible && !other.equals(unit))) {
+        throw error(UNITS, name);
+      }
+    });
   }
 
   /** Checks the integers of a frame that go to columns of timestamps. Asks the server for those. */
@@ -134,16 +133,15 @@ public final class UnknownNames {
       if (field.isTime() && !unknownUnits.isEmpty() && field.dependsOnUnit()) {
         checkUnit(field.name(), values.stream().allMatch(UnknownNames::isPlausible), rules);
       }
-      unknownFormats.forEach(
-          (name, format) -> {
-            // Digits are often valid Base64 too, so only a similar name counts for a decimal.
-            boolean applies =
-                field.isTime()
-                    || EditDistance.nearest(name, List.of(Names.fold(field.name()))).isPresent();
-            if (applies && competes(field.valuesIn(format), values)) {
-              throw error("json_formats", name);
-            }
-          });
+      unknownFormats.forEach((name, format) -> {
+        // Digits are often valid Base64 too, so only a similar name counts for a decimal.
+        boolean applies =
+            field.isTime()
+                || EditDistance.nearest(name, List.of(Names.fold(field.name()))).isPresent();
+        if (applies && competes(field.valuesIn(format), values)) {
+          throw error("json_formats", name);
+        }
+      });
     }
   }
 

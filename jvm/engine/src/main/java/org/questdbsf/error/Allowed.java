@@ -32,14 +32,12 @@ public record Allowed(Set<ErrorCode> codes) implements Serializable {
     return RULES.stream()
         .filter(code -> code.name().equalsIgnoreCase(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new SfException(
-                    ErrorCode.CONFIG_INVALID_VALUE,
-                    "allow does not take '%s'. It takes the error codes %s."
-                        .formatted(
-                            name,
-                            RULES.stream().map(Enum::name).collect(Collectors.joining(", ")))));
+        .orElseThrow(() ->
+            new SfException(
+                ErrorCode.CONFIG_INVALID_VALUE,
+                "allow does not take '%s'. It takes the error codes %s."
+                    .formatted(
+                        name, RULES.stream().map(Enum::name).collect(Collectors.joining(", ")))));
   }
 
   public boolean lifts(ErrorCode rule) {

@@ -51,12 +51,11 @@ public record Partitioning(List<String> entries) {
   public List<String> namesIn(TableDescription table) {
     return entries.stream()
         .map(entry -> columns().contains(entry) ? entry : table.designated().orElse(entry))
-        .map(
-            name ->
-                table.columns().keySet().stream()
-                    .filter(own -> Names.fold(own).equals(Names.fold(name)))
-                    .findAny()
-                    .orElse(name))
+        .map(name ->
+            table.columns().keySet().stream()
+                .filter(own -> Names.fold(own).equals(Names.fold(name)))
+                .findAny()
+                .orElse(name))
         .toList();
   }
 }

@@ -134,13 +134,12 @@ final class QueryLineage {
   /** A column of a union keeps a type only if both sides have it. */
   private static List<Column> common(List<Column> first, List<Column> second) {
     return IntStream.range(0, first.size())
-        .mapToObj(
-            i ->
-                i < second.size()
-                        && first.get(i).type != null
-                        && first.get(i).type.equals(second.get(i).type)
-                    ? first.get(i)
-                    : Column.plain(first.get(i).name))
+        .mapToObj(i ->
+            i < second.size()
+                    && first.get(i).type != null
+                    && first.get(i).type.equals(second.get(i).type)
+                ? first.get(i)
+                : Column.plain(first.get(i).name))
         .toList();
   }
 

@@ -84,16 +84,15 @@ public final class QueryTypes {
     List<Column> columns = new ArrayList<>();
     table
         .columns()
-        .forEach(
-            (column, serverType) ->
-                columns.add(
-                    types.containsKey(column) && RecordedEntry.TIMES.contains(serverType)
-                        ? new Column(
-                            Names.fold(column),
-                            serverType,
-                            types.get(column),
-                            table.designated().map(column::equals).orElse(true))
-                        : Column.plain(Names.fold(column))));
+        .forEach((column, serverType) ->
+            columns.add(
+                types.containsKey(column) && RecordedEntry.TIMES.contains(serverType)
+                    ? new Column(
+                        Names.fold(column),
+                        serverType,
+                        types.get(column),
+                        table.designated().map(column::equals).orElse(true))
+                    : Column.plain(Names.fold(column))));
     return columns;
   }
 

@@ -66,12 +66,10 @@ public final class RecordedPartitioning {
   /** Replaces what is recorded. {@link Partitioning#NONE} forgets it. */
   public static void record(
       ServerTables server, TableDescription table, Partitioning partitioning) {
-    server.run(
-        (sql, host) -> {
-          new RecordedEntries(sql, host)
-              .put(table, table.name(), List.of(entry(partitioning)), true);
-          return null;
-        });
+    server.run((sql, host) -> {
+      new RecordedEntries(sql, host).put(table, table.name(), List.of(entry(partitioning)), true);
+      return null;
+    });
   }
 
   /** The row that follows the renaming of a column; empty if that is no partition column. */

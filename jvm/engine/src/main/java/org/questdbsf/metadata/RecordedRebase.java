@@ -59,10 +59,9 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
           return inherit(
               id,
               RecordedEntry.all(ask(RecordedEntries.question(List.of(id)))).stream()
-                  .filter(
-                      entry ->
-                          entry.column().equals(RecordedPartitioning.KEY)
-                              || !RecordedEntry.applying(table, List.of(entry)).isEmpty())
+                  .filter(entry ->
+                      entry.column().equals(RecordedPartitioning.KEY)
+                          || !RecordedEntry.applying(table, List.of(entry)).isEmpty())
                   .toList());
         }
       }

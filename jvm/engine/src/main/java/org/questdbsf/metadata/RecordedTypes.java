@@ -477,11 +477,10 @@ public final class RecordedTypes {
 
   private static void change(ServerTables server, String otherwise, Change change) {
     try {
-      server.run(
-          (sql, host) -> {
-            change.on(new RecordedEntries(sql, host));
-            return null;
-          });
+      server.run((sql, host) -> {
+        change.on(new RecordedEntries(sql, host));
+        return null;
+      });
     } catch (SfException e) {
       WarningLog.warn(
           LOG, WarningCode.SPARK_TYPE_NOT_RECORDED, "{}. The cause: {}", otherwise, e.getMessage());

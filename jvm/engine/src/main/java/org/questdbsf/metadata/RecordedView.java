@@ -60,15 +60,14 @@ final class RecordedView {
       Source source = sourceOf(items.get(i));
       if (source != null) {
         String column = columns.get(i);
-        recorded.forEach(
-            (name, type) -> {
-              boolean rounded = source.isKey && base.designated().equals(Optional.of(name));
-              if (Names.fold(name).equals(source.column)
-                  && base.columns().get(name).equals(view.columns().get(column))
-                  && (!rounded || survivesRounding(type, text))) {
-                types.put(column, type);
-              }
-            });
+        recorded.forEach((name, type) -> {
+          boolean rounded = source.isKey && base.designated().equals(Optional.of(name));
+          if (Names.fold(name).equals(source.column)
+              && base.columns().get(name).equals(view.columns().get(column))
+              && (!rounded || survivesRounding(type, text))) {
+            types.put(column, type);
+          }
+        });
       }
     }
     return types;

@@ -77,22 +77,21 @@ public final class ServerTables {
 
   /** Runs a statement that must not run twice, such as DDL, on the first server that allows it. */
   public void execute(String statement) {
-    run(
-        (sql, host) -> {
-          sql.query(host, "SELECT 1"); // tells a server that is down from a lost answer
-          try {
-            return sql.query(host, statement);
-          } catch (SqlFailure e) {
-            if (!e.mayHaveRun()) {
-              throw e;
-            }
-            throw new SfException(
-                ErrorCode.CONNECT_FAILED,
-                "%s. Check whether this statement ran: %s"
-                    .formatted(e.describe(), Sql.abbreviate(statement)),
-                e);
-          }
-        });
+    run((sql, host) -> {
+      sql.query(host, "SELECT 1"); // tells a server that is down from a lost answer
+      try {
+        return sql.query(host, statement);
+      } catch (SqlFailure e) {
+        if (!e.mayHaveRun()) {
+          throw e;
+        }
+        throw new SfException(
+            ErrorCode.CONNECT_FAILED,
+            "%s. Check whether this statement ran: %s"
+                .formatted(e.describe(), Sql.abbreviate(statement)),
+            e);
+      }
+    });
   }
 
   /**
@@ -112,14 +111,13 @@ public final class ServerTables {
 
   /** As {@link #awaitApplied(String)}, but waits for no transaction after this one. */
   public void awaitTransaction(String name, long transaction) {
-    run(
-        (sql, host) -> {
-          Optional<TableEntry> entry = TableCache.of(sql, host).entry(name);
-          if (entry.isPresent()) {
-            awaitTransaction(sql, host, entry.get().name(), transaction, TIMEOUT_MILLIS);
-          }
-          return entry;
-        });
+    run((sql, host) -> {
+      Optional<TableEntry> entry = TableCache.of(sql, host).entry(name);
+      if (entry.isPresent()) {
+        awaitTransaction(sql, host, entry.get().name(), transaction, TIMEOUT_MILLIS);
+      }
+      return entry;
+    });
   }
 
   /**

@@ -84,11 +84,10 @@ final class TableLookup {
       Question open = questions.stream().filter(Question::keepsLogOpen).findFirst().orElse(null);
       questions =
           questions.stream()
-              .filter(
-                  one ->
-                      open == null
-                          || one.equals(open)
-                          || one.detail() != Detail.SEEDS && one.detail() != Detail.CHANGE)
+              .filter(one ->
+                  open == null
+                      || one.equals(open)
+                      || one.detail() != Detail.SEEDS && one.detail() != Detail.CHANGE)
               .toList();
     }
   }
@@ -315,11 +314,10 @@ final class TableLookup {
 
   private Stream<Question> questions(
       Stream<CacheEntry> about, BiPredicate<CacheEntry, Detail> wanted) {
-    return about.flatMap(
-        table ->
-            Stream.of(Detail.values())
-                .filter(detail -> needs(table, detail) && wanted.test(table, detail))
-                .map(detail -> new Question(table, detail)));
+    return about.flatMap(table ->
+        Stream.of(Detail.values())
+            .filter(detail -> needs(table, detail) && wanted.test(table, detail))
+            .map(detail -> new Question(table, detail)));
   }
 
   private Stream<Question> lacking(Stream<CacheEntry> about) {
@@ -414,14 +412,12 @@ final class TableLookup {
             - 4 * UnionQuery.bytes(scope.where("table_name"));
     Optional<List<Question>> joined =
         ifFitting(withListing(), room)
-            .or(
-                () ->
-                    ifFitting(
-                        questions(
-                            own(),
-                            (table, detail) ->
-                                detail == Detail.COLUMNS && joinsListing(table, detail)),
-                        room));
+            .or(() ->
+                ifFitting(
+                    questions(
+                        own(),
+                        (table, detail) -> detail == Detail.COLUMNS && joinsListing(table, detail)),
+                    room));
     boolean covered = others.isEmpty() && joined.isPresent();
     listings++;
     return new Statement(scope, needsColumns() && !covered, joined.orElse(List.of()));

@@ -213,13 +213,12 @@ public final class WalMetadata {
             + " AND name = ";
     return sql.lookUp(host, query + literal(table), false).rows().stream()
         .findFirst()
-        .map(
-            row ->
-                new Suspension(
-                    (Long) row.get(0),
-                    (Long) row.get(1),
-                    row.get(2) instanceof String tag ? tag : "",
-                    row.get(3) instanceof String message ? message : ""));
+        .map(row ->
+            new Suspension(
+                (Long) row.get(0),
+                (Long) row.get(1),
+                row.get(2) instanceof String tag ? tag : "",
+                row.get(3) instanceof String message ? message : ""));
   }
 
   /**

@@ -246,12 +246,11 @@ public abstract class HttpExchange<T, E extends Exception>
       headers.set(HttpHeaderNames.AUTHORIZATION, authorization);
     }
     sendRequest(ctx, headers)
-        .addListener(
-            sent -> {
-              if (!sent.isSuccess() && !result.isDone()) {
-                failWithCause(sent.cause());
-              }
-            });
+        .addListener(sent -> {
+          if (!sent.isSuccess() && !result.isDone()) {
+            failWithCause(sent.cause());
+          }
+        });
   }
 
   @Override

@@ -188,11 +188,10 @@ public final class BatchOrder {
         passed.put(other, earlier.stamp());
       }
     }
-    passed.forEach(
-        (other, first) -> {
-          warnedOf.add(other.slot());
-          warnings.accept(other.warning(rows.table(), first));
-        });
+    passed.forEach((other, first) -> {
+      warnedOf.add(other.slot());
+      warnings.accept(other.warning(rows.table(), first));
+    });
     return false;
   }
 }

@@ -87,10 +87,8 @@ public final class OrderFile implements SlotOrder.Marks {
     boolean anew = lines == 0 || lines - needed.size() >= Math.max(MOST_OUTDATED, needed.size());
     StringBuilder text = new StringBuilder();
     (anew ? needed : needed.tailMap(firstFsn))
-        .forEach(
-            (fsn, its) ->
-                text.append(
-                    fsn + " " + its.driver() + " " + its.began() + " " + its.batch() + "\n"));
+        .forEach((fsn, its) ->
+            text.append(fsn + " " + its.driver() + " " + its.began() + " " + its.batch() + "\n"));
     long at = anew ? 0 : length;
     slot.writeOrder(at, text.toString().getBytes(StandardCharsets.ISO_8859_1));
     length = at + text.length();

@@ -81,14 +81,13 @@ public final class SlotOrder {
    * @param stamps the batches by their first frames
    */
   public void recover(NavigableMap<Long, Stamp> stamps) throws InterruptedException {
-    ring.forEachRecovered(
-        (fsn, frame, length) -> {
-          if (fsn > ring.ackedFsn()) {
-            Map.Entry<Long, Stamp> mark = stamps.floorEntry(fsn);
-            advanceTo(mark == null ? Stamp.UNKNOWN : mark.getValue());
-            FrameTimes.read(frame, length, (table, from, to) -> record(fsn, table, from, to));
-          }
-        });
+    ring.forEachRecovered((fsn, frame, length) -> {
+      if (fsn > ring.ackedFsn()) {
+        Map.Entry<Long, Stamp> mark = stamps.floorEntry(fsn);
+        advanceTo(mark == null ? Stamp.UNKNOWN : mark.getValue());
+        FrameTimes.read(frame, length, (table, from, to) -> record(fsn, table, from, to));
+      }
+    });
   }
 
   /**

@@ -50,16 +50,15 @@ public final class SlotRows {
     BitSet burstStarts = new BitSet();
     burstStarts.set(0);
     slot.ring()
-        .forEachRecovered(
-            (fsn, bytes, length) -> {
-              if (fsn >= firstFsn) {
-                long rows = WaitingRows.rowsOf(FramePeek.at(bytes, 0, length));
-                total[0] += rows;
-                rowsBefore.add(total[0]);
-                boolean full = rows >= fullRows || length >= fullBytes;
-                burstStarts.set((int) (fsn + 1 - firstFsn), !full || batchStarts.contains(fsn + 1));
-              }
-            });
+        .forEachRecovered((fsn, bytes, length) -> {
+          if (fsn >= firstFsn) {
+            long rows = WaitingRows.rowsOf(FramePeek.at(bytes, 0, length));
+            total[0] += rows;
+            rowsBefore.add(total[0]);
+            boolean full = rows >= fullRows || length >= fullBytes;
+            burstStarts.set((int) (fsn + 1 - firstFsn), !full || batchStarts.contains(fsn + 1));
+          }
+        });
     return new SlotRows(firstFsn, rowsBefore.build().toArray(), burstStarts);
   }
 

@@ -288,12 +288,11 @@ final class PlainValues {
         guarded.add(new Guarded(name, places.getOrDefault(folded, -1), needed));
       }
     }
-    written.forEach(
-        (name, type) -> {
-          if (rules.fillsOnAdding(name, type)) {
-            guarded.add(new Guarded(name, places.getOrDefault(name, -1), type));
-          }
-        });
+    written.forEach((name, type) -> {
+      if (rules.fillsOnAdding(name, type)) {
+        guarded.add(new Guarded(name, places.getOrDefault(name, -1), type));
+      }
+    });
     lacksGuarded = guarded.stream().anyMatch(column -> column.index < 0);
   }
 

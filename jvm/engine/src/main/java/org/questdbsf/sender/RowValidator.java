@@ -146,11 +146,8 @@ final class RowValidator {
   private ConvertedFrame.Fault convert(Rows rows, CheckedSchema schema) {
     return rows.asFrame(encoder)
         .flatMap(frame -> schema.match.convert(frame, column -> rows.origin))
-        .flatMap(
-            converted ->
-                converted.faults().stream()
-                    .filter(one -> refusesValues || !isOfValue(one))
-                    .findFirst())
+        .flatMap(converted ->
+            converted.faults().stream().filter(one -> refusesValues || !isOfValue(one)).findFirst())
         .orElse(null);
   }
 

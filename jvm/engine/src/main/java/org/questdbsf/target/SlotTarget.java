@@ -110,11 +110,10 @@ public record SlotTarget(
 
   private boolean hasHost(Endpoint other) {
     return hosts.stream()
-        .anyMatch(
-            h ->
-                h.port() == other.port()
-                    && h.prefix().equals(other.prefix())
-                    && h.host().equalsIgnoreCase(other.host()));
+        .anyMatch(h ->
+            h.port() == other.port()
+                && h.prefix().equals(other.prefix())
+                && h.host().equalsIgnoreCase(other.host()));
   }
 
   /** The content of {@code .target}. */
@@ -225,9 +224,8 @@ public record SlotTarget(
     if (spec.sparkTypes() != null) {
       List<String> types = new ArrayList<>();
       new TreeMap<>(spec.sparkTypes())
-          .forEach(
-              (name, type) ->
-                  types.add(encode(name) + ":" + type.sparkType() + ":" + encode(type.zone())));
+          .forEach((name, type) ->
+              types.add(encode(name) + ":" + type.sparkType() + ":" + encode(type.zone())));
       map.put(prefix + "spark_types", String.join(",", types));
     }
     if (!spec.uncastZones().isEmpty()) {

@@ -66,12 +66,11 @@ class PairsWithoutRefitTest {
   @Test
   void whatFitsReadsBackTheSame() {
     List<String> wrong = new ArrayList<>();
-    forEachPair(
-        (type, value, column, fits) -> {
-          if (fits && !isSame(type, value, column)) {
-            wrong.add(type + " " + value + " in " + column + ": " + shownIn(type, value, column));
-          }
-        });
+    forEachPair((type, value, column, fits) -> {
+      if (fits && !isSame(type, value, column)) {
+        wrong.add(type + " " + value + " in " + column + ": " + shownIn(type, value, column));
+      }
+    });
     assertEquals(List.of(), wrong);
   }
 
@@ -101,16 +100,14 @@ class PairsWithoutRefitTest {
   }
 
   private void forEachPair(Pair pair) {
-    shown.forEach(
-        (type, values) ->
-            values
-                .keySet()
-                .forEach(
-                    value -> {
-                      for (String column : columns) {
-                        pair.visit(type, value, column, fits(type, value, column));
-                      }
-                    }));
+    shown.forEach((type, values) ->
+        values
+            .keySet()
+            .forEach(value -> {
+              for (String column : columns) {
+                pair.visit(type, value, column, fits(type, value, column));
+              }
+            }));
   }
 
   private static boolean fits(QwpType type, String value, String column) {

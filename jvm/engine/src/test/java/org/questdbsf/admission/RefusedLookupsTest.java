@@ -160,18 +160,17 @@ class RefusedLookupsTest extends WithOwnClock {
   void anExpiredLoginWarnsAndGoesOn(Release like) throws Exception {
     server.script().like(like);
     String said =
-        Logs.of(
-            () -> {
-              try (Sender sender = builder("").build()) {
-                refuseBeforeOk(sender, 401);
-                clock.skipSeconds(1);
-                for (int i = 0; i < 20; i++) {
-                  publish(sender, table);
-                }
-                deliver(sender, other);
-                assertEquals(0, sender.counters().reconnectAttempts());
-              }
-            });
+        Logs.of(() -> {
+          try (Sender sender = builder("").build()) {
+            refuseBeforeOk(sender, 401);
+            clock.skipSeconds(1);
+            for (int i = 0; i < 20; i++) {
+              publish(sender, table);
+            }
+            deliver(sender, other);
+            assertEquals(0, sender.counters().reconnectAttempts());
+          }
+        });
     assertTrue(said.contains("HTTP 401"), said);
     assertOnce(table, 22);
     assertOnce(other, 1);

@@ -71,13 +71,12 @@ class RetentionFloorTest {
     RetentionFloor floor = new RetentionFloor();
     floor.update(2, "DAY", now);
     var changes =
-        CompletableFuture.runAsync(
-            () -> {
-              for (int i = 0; i < 500_000; i++) {
-                floor.update(48, "HOUR", now);
-                floor.update(2, "DAY", now);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < 500_000; i++) {
+            floor.update(48, "HOUR", now);
+            floor.update(2, "DAY", now);
+          }
+        });
     while (!changes.isDone()) {
       assertEquals(expected, floor.micros(now));
     }

@@ -372,14 +372,13 @@ class TableCheckTest extends WithTestServer {
     Thread[] lanes = new Thread[4];
     for (int i = 0; i < lanes.length; i++) {
       lanes[i] =
-          new Thread(
-              () -> {
-                try {
-                  check(spec).admit(endpoint);
-                } catch (AdmissionDenied | InterruptedException | RuntimeException e) {
-                  failures.add(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              check(spec).admit(endpoint);
+            } catch (AdmissionDenied | InterruptedException | RuntimeException e) {
+              failures.add(e);
+            }
+          });
       lanes[i].start();
     }
     for (Thread lane : lanes) {

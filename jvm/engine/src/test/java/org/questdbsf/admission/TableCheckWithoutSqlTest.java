@@ -173,13 +173,12 @@ class TableCheckWithoutSqlTest {
   @Test
   void uncheckedTablesAreLoggedOncePerServer() throws Exception {
     String said =
-        Logs.of(
-            () -> {
-              TableCheck check = check(TableSpec.builder("first").build(), "off");
-              check.admit(endpoint);
-              check.require(TableSpec.builder("second").build());
-              check.admit(endpoint);
-            });
+        Logs.of(() -> {
+          TableCheck check = check(TableSpec.builder("first").build(), "off");
+          check.admit(endpoint);
+          check.require(TableSpec.builder("second").build());
+          check.admit(endpoint);
+        });
     List<String> lines = Warnings.logged(said, WarningCode.TABLE_NOT_CHECKED);
     assertEquals(
         1, lines.stream().filter(line -> line.contains(endpoint.toString())).count(), said);

@@ -89,10 +89,9 @@ class ConnectKeyTest {
 
   @Test
   void defaultsOfThePlainSenderAreTheSpecs() {
-    DEFAULTS.forEach(
-        (key, value) ->
-            assertEquals(
-                value, ConnectKey.named(key).orElseThrow().defaultText(ConfigPreset.ENGINE), key));
+    DEFAULTS.forEach((key, value) ->
+        assertEquals(
+            value, ConnectKey.named(key).orElseThrow().defaultText(ConfigPreset.ENGINE), key));
   }
 
   @Test

@@ -117,14 +117,13 @@ class AckAuditTest {
   private static Recorder losesTheThird() {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() == 0 && n == 2) {
-                session.okNaming(sequence);
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() == 0 && n == 2) {
+            session.okNaming(sequence);
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     return self[0];
   }
 
@@ -159,14 +158,13 @@ class AckAuditTest {
   void nothingOfAnOkThatNamesTooFewTransactionsCounts() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() > 0 || n == 0) {
-                self[0].accept(session, sequence, message);
-              } else if (n == 5) {
-                session.okNaming(sequence, new TableTxn("t", 4));
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() > 0 || n == 0) {
+            self[0].accept(session, sequence, message);
+          } else if (n == 5) {
+            session.okNaming(sequence, new TableTxn("t", 4));
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").build()) {
       sender.awaitAcked(Senders.publish(sender, "t", 0, 1));
@@ -184,14 +182,13 @@ class AckAuditTest {
   void theSecondFrameOfATableWaitsForTheOkOfTheFirst() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() > 0) {
-                self[0].accept(session, sequence, message);
-              } else if (n == 10) {
-                session.okNaming(1, new TableTxn("t", 1_000_000), new TableTxn("u", 1_000_000));
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() > 0) {
+            self[0].accept(session, sequence, message);
+          } else if (n == 10) {
+            session.okNaming(1, new TableTxn("t", 1_000_000), new TableTxn("u", 1_000_000));
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").build()) {
       Senders.publish(sender, "t", 0, 1);
@@ -211,13 +208,12 @@ class AckAuditTest {
   void aServerThatDoesNotAcknowledgeAtOnceIsNotWaitedForForEver() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              self[0].database.accept(message);
-              if (n == 4) {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          self[0].database.accept(message);
+          if (n == 4) {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").build()) {
       for (int n = 0; n < 5; n++) {
@@ -232,11 +228,10 @@ class AckAuditTest {
   void aDropIsNoticedInDurableMode() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              session.ok(sequence);
-              session.durable(new TableTxn("t", 100)); // of the table that was dropped
-            });
+        new Recorder((session, sequence, n, message) -> {
+          session.ok(sequence);
+          session.durable(new TableTxn("t", 100)); // of the table that was dropped
+        });
     self[0].upgrades = c -> ScriptServer.Upgrade.accept("X-QWP-Durable-Ack", "enabled");
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender =
@@ -352,15 +347,14 @@ class AckAuditTest {
   void anUndecidedOkIsSettledBeforeARefusalIsHandled() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() == 0 && n == 1) {
-                session.ok(sequence - 1);
-                session.nack(0x09, sequence, "not now");
-              } else if (n > 0) {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() == 0 && n == 1) {
+            session.ok(sequence - 1);
+            session.nack(0x09, sequence, "not now");
+          } else if (n > 0) {
+            self[0].accept(session, sequence, message);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").admission(new ScriptedLookups()).build()) {
       Senders.publish(sender, "t", 0, 1);
@@ -376,13 +370,12 @@ class AckAuditTest {
     admission.found = TableWatch.LookupResult.REPLACED;
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() > 0) {
-                admission.found = TableWatch.LookupResult.SAME;
-              }
-              self[0].accept(session, sequence, message);
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() > 0) {
+            admission.found = TableWatch.LookupResult.SAME;
+          }
+          self[0].accept(session, sequence, message);
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").admission(admission).build()) {
       sender.awaitAcked(Senders.publish(sender, "t", 0, 1));
@@ -456,11 +449,10 @@ class AckAuditTest {
   void aServerThatNeverNamesTablesIsTrustedAndReported() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              self[0].database.accept(message);
-              session.okNaming(sequence);
-            });
+        new Recorder((session, sequence, n, message) -> {
+          self[0].database.accept(message);
+          session.okNaming(sequence);
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").build()) {
       for (int n = 0; n < 20; n++) {
@@ -482,14 +474,13 @@ class AckAuditTest {
   void aFrameThatIsNeverAccountedForEndsTheSender() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n > 0) {
-                session.okNaming(sequence);
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n > 0) {
+            session.okNaming(sequence);
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     String quick = "poison_min_escalation_window_millis=10;max_frame_rejections=3;";
     try (ScriptServer server = new ScriptServer(self[0])) {
       Sender sender = builder(server, quick).build();
@@ -509,15 +500,14 @@ class AckAuditTest {
     ScriptedLookups admission = new ScriptedLookups();
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              self[0].database.accept(message);
-              if (n == 1) {
-                session.okNaming(sequence);
-              } else {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          self[0].database.accept(message);
+          if (n == 1) {
+            session.okNaming(sequence);
+          } else {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server, "").admission(admission).build()) {
       for (int n = 0; n < 3; n++) {

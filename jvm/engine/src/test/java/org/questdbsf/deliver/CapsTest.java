@@ -202,14 +202,13 @@ class CapsTest {
   private static Recorder endingAfter(long lastNumber, IntFunction<String> capOfConnection) {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() > 0) {
-                self[0].accept(session, sequence, message);
-              } else if (n == lastNumber) {
-                session.reset();
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() > 0) {
+            self[0].accept(session, sequence, message);
+          } else if (n == lastNumber) {
+            session.reset();
+          }
+        });
     self[0].upgrades = connection -> Upgrade.accept(CAP, capOfConnection.apply(connection));
     return self[0];
   }
@@ -286,17 +285,16 @@ class CapsTest {
   void anOkFromTheFutureDoesNotReachWhatWaitsForAnotherHost() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() == 0) {
-                if (n == 2) {
-                  session.reset();
-                }
-              } else {
-                self[0].database.accept(message);
-                session.ok(self[0].connection() == 1 ? sequence + 99 : sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() == 0) {
+            if (n == 2) {
+              session.reset();
+            }
+          } else {
+            self[0].database.accept(message);
+            session.ok(self[0].connection() == 1 ? sequence + 99 : sequence);
+          }
+        });
     self[0].upgrades = c -> Upgrade.accept(CAP, c == 0 || c > 4 ? "1000000" : "50000");
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = Senders.open(server, BIG + "initial_connect_retry=on;")) {

@@ -32,14 +32,13 @@ class ClosesTest {
   private static Recorder endingFirst(int connections, Consumer<Session> how) {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() < connections) {
-                how.accept(session);
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() < connections) {
+            how.accept(session);
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     return self[0];
   }
 
@@ -186,13 +185,12 @@ class ClosesTest {
   @Test
   void acknowledgementsBeforeTheCloseCount() throws Exception {
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 9) {
-                session.ok(sequence);
-                session.closeWith(1000, "role change");
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 9) {
+            session.ok(sequence);
+            session.closeWith(1000, "role change");
+          }
+        });
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.open(server, "close_flush_timeout_millis=0;")) {
       for (int n = 0; n < 10; n++) {

@@ -114,16 +114,15 @@ class DeferredGroupsTest {
     List<Long> acked = new CopyOnWriteArrayList<>();
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              acked.add(ring.ackedFsn());
-              if (self[0].connection() == 0 && n == 2) {
-                session.ok(sequence); // as servers before 10.0.0 did
-                session.closeWith(1000, "before the commit");
-              } else if (self[0].connection() > 0) {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          acked.add(ring.ackedFsn());
+          if (self[0].connection() == 0 && n == 2) {
+            session.ok(sequence); // as servers before 10.0.0 did
+            session.closeWith(1000, "before the commit");
+          } else if (self[0].connection() > 0) {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0])) {
       start(server, "");
       awaitAcked(3);
@@ -174,14 +173,13 @@ class DeferredGroupsTest {
     append(4, false);
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 2) {
-                session.nack(0x03, sequence, "no");
-              } else if (!message.deferred()) {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 2) {
+            session.nack(0x03, sequence, "no");
+          } else if (!message.deferred()) {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0])) {
       start(server, "");
       awaitAcked(4);
@@ -199,14 +197,13 @@ class DeferredGroupsTest {
     append(3, false);
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() == 0 && n == 3) {
-                session.nack(0x06, sequence, "later");
-              } else if (self[0].connection() > 0 && !message.deferred()) {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() == 0 && n == 3) {
+            session.nack(0x06, sequence, "later");
+          } else if (self[0].connection() > 0 && !message.deferred()) {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0])) {
       start(server, "on_internal_error=retry;");
       awaitAcked(3);

@@ -36,11 +36,10 @@ class DurableTest {
     Session[] last = new Session[1];
     Recorder script =
         granting(
-            new Recorder(
-                (session, sequence, n, message) -> {
-                  session.okNaming(sequence, new TableTxn("t", n + 1));
-                  last[0] = session;
-                }));
+            new Recorder((session, sequence, n, message) -> {
+              session.okNaming(sequence, new TableTxn("t", n + 1));
+              last[0] = session;
+            }));
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.open(server, DURABLE)) {
       for (int n = 0; n < 4; n++) {
@@ -61,10 +60,9 @@ class DurableTest {
   void withoutPendingConfirmationsThereIsNoPing() throws Exception {
     Recorder script =
         granting(
-            new Recorder(
-                (session, sequence, n, message) -> {
-                  session.okNaming(sequence); // no table: durable as it is
-                }));
+            new Recorder((session, sequence, n, message) -> {
+              session.okNaming(sequence); // no table: durable as it is
+            }));
     ManualClock clock = new ManualClock(); // an OK that takes a second would cause a PING too
     try (EngineContext context = clock.newContext();
         ScriptServer server = new ScriptServer(script);
@@ -83,33 +81,31 @@ class DurableTest {
     Recorder[] self = new Recorder[1];
     self[0] =
         granting(
-            new Recorder(
-                (session, sequence, n, message) -> {
-                  if (n == 2) {
-                    log.add("suspect");
-                    session.nack(0x09, sequence, "no");
-                    return;
-                  }
-                  session.okNaming(sequence, new TableTxn("t", n + 1));
-                  if (self[0].connection() > 0) {
-                    session.later(
-                        30,
-                        () -> {
-                          log.add("durable " + n);
-                          session.durable(new TableTxn("t", n + 1));
-                        });
-                  }
-                }));
+            new Recorder((session, sequence, n, message) -> {
+              if (n == 2) {
+                log.add("suspect");
+                session.nack(0x09, sequence, "no");
+                return;
+              }
+              session.okNaming(sequence, new TableTxn("t", n + 1));
+              if (self[0].connection() > 0) {
+                session.later(
+                    30,
+                    () -> {
+                      log.add("durable " + n);
+                      session.durable(new TableTxn("t", n + 1));
+                    });
+              }
+            }));
     List<Long> buried = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender =
             Senders.builder(server.address(), DURABLE + "on_write_error=drop;")
                 .errorHandler(error -> {})
-                .deadLetters(
-                    (slot, fsn, frame, error) -> {
-                      buried.add(fsn);
-                      return "there";
-                    })
+                .deadLetters((slot, fsn, frame, error) -> {
+                  buried.add(fsn);
+                  return "there";
+                })
                 .build()) {
       for (int n = 0; n < 4; n++) {
         Senders.publish(sender, "t", n, n + 1);
@@ -126,13 +122,12 @@ class DurableTest {
     Recorder[] self = new Recorder[1];
     self[0] =
         granting(
-            new Recorder(
-                (session, sequence, n, message) -> {
-                  session.okNaming(sequence, new TableTxn("t", 10));
-                  if (self[0].connection() == 0) {
-                    session.reset();
-                  }
-                }));
+            new Recorder((session, sequence, n, message) -> {
+              session.okNaming(sequence, new TableTxn("t", 10));
+              if (self[0].connection() == 0) {
+                session.reset();
+              }
+            }));
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = Senders.open(server, DURABLE)) {
       Senders.publish(sender, "t", 0, 1);
@@ -167,11 +162,10 @@ class DurableTest {
     Recorder[] self = new Recorder[1];
     self[0] =
         granting(
-            new Recorder(
-                (session, sequence, n, message) -> {
-                  self[0].accept(session, sequence, message);
-                  session.durable(new TableTxn("t", n + 1));
-                }));
+            new Recorder((session, sequence, n, message) -> {
+              self[0].accept(session, sequence, message);
+              session.durable(new TableTxn("t", n + 1));
+            }));
     try (ScriptServer first = new ScriptServer(plain);
         ScriptServer second = new ScriptServer(self[0]);
         Sender sender =

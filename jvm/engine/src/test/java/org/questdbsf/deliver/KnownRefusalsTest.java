@@ -55,14 +55,13 @@ class KnownRefusalsTest {
   private static Recorder refusingWhile(BooleanSupplier refuses, int status, String text) {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (refuses.getAsBoolean()) {
-                session.nack(status, sequence, text);
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (refuses.getAsBoolean()) {
+            session.nack(status, sequence, text);
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     return self[0];
   }
 
@@ -187,14 +186,13 @@ class KnownRefusalsTest {
   void aFullDiskMakesNoFramePoison() throws Exception {
     AtomicInteger refusals = new AtomicInteger();
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 1000 && refusals.incrementAndGet() <= 20) {
-                session.nack(6, sequence, FULL);
-              } else {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 1000 && refusals.incrementAndGet() <= 20) {
+            session.nack(6, sequence, FULL);
+          } else {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(script);
         Sender stuck = builder(server, QUICK_POISON, ConfigPreset.SINK).build();
         Sender other = builder(server, "", ConfigPreset.SINK).build()) {
@@ -243,11 +241,10 @@ class KnownRefusalsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
             builder(server, "", ConfigPreset.ENGINE)
-                .deadLetters(
-                    (slot, fsn, frame, error) -> {
-                      kept.add(fsn);
-                      return "there";
-                    })
+                .deadLetters((slot, fsn, frame, error) -> {
+                  kept.add(fsn);
+                  return "there";
+                })
                 .build()) {
       Senders.publish(sender, "t", 0, 3);
       sender.awaitAcked(Senders.publish(sender, "t", 3, 4));
@@ -261,14 +258,13 @@ class KnownRefusalsTest {
   @Test
   void rowsOfATableAreThoseOfItsNameInAnyCase() throws Exception {
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 1000) {
-                session.nack(9, sequence, "not this one");
-              } else {
-                session.okNaming(sequence, new TableTxn("Trades", n + 1));
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 1000) {
+            session.nack(9, sequence, "not this one");
+          } else {
+            session.okNaming(sequence, new TableTxn("Trades", n + 1));
+          }
+        });
     try (ScriptServer server = new ScriptServer(script)) {
       Sender stuck = builder(server, QUICK_POISON, ConfigPreset.SINK).build();
       Senders.publish(stuck, "TRADES", 1000, 1001);

@@ -23,13 +23,12 @@ class PossibleDuplicatesTest extends WithTestServer {
         "CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL %s"
             .formatted(table, keys));
     String address = "127.0.0.1:" + server.port();
-    return Logs.of(
-        () -> {
-          try (Sender sender = Senders.builder(address, "on_internal_error=retry;").build()) {
-            sender.awaitAcked(Senders.publish(sender, table, 0, 40));
-            counters = sender.counters();
-          }
-        });
+    return Logs.of(() -> {
+      try (Sender sender = Senders.builder(address, "on_internal_error=retry;").build()) {
+        sender.awaitAcked(Senders.publish(sender, table, 0, 40));
+        counters = sender.counters();
+      }
+    });
   }
 
   @Test

@@ -187,11 +187,10 @@ class RandomScriptTest {
                       + "close_flush_timeout_millis=0;frame_bytes=1024;reconnect_max_duration_millis=0;"
                       + "sf_max_segment_bytes=4k;poison_min_escalation_window_millis=600000;")
               .policyDefaults(ConfigPreset.SINK)
-              .deadLetters(
-                  (slot, fsn, frame, error) -> {
-                    run.buried.add(fsn);
-                    return "here";
-                  });
+              .deadLetters((slot, fsn, frame, error) -> {
+                run.buried.add(fsn);
+                return "here";
+              });
       builder.errorHandler(error -> {});
       try (Sender sender = builder.build()) {
         run.sender = sender;

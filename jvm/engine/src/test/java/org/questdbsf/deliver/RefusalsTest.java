@@ -48,14 +48,13 @@ class RefusalsTest {
   void aDropKeepsTheFrameFirstAndGoesOn() throws Exception {
     Recorder[] self = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 2) {
-                session.nack(0x03, sequence, "column n is no LONG");
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 2) {
+            session.nack(0x03, sequence, "column n is no LONG");
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     self[0] = script;
     List<Long> buried = new CopyOnWriteArrayList<>();
     List<Long> ackedWhenBuried = new CopyOnWriteArrayList<>();
@@ -64,13 +63,12 @@ class RefusalsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
             builder(server, "")
-                .deadLetters(
-                    (slot, fsn, frame, error) -> {
-                      buried.add(fsn);
-                      bodies.add(frame);
-                      ackedWhenBuried.add(holder[0].ackedFsn());
-                      return "/graves/" + fsn;
-                    })
+                .deadLetters((slot, fsn, frame, error) -> {
+                  buried.add(fsn);
+                  bodies.add(frame);
+                  ackedWhenBuried.add(holder[0].ackedFsn());
+                  return "/graves/" + fsn;
+                })
                 .build()) {
       holder[0] = sender;
       publish(sender, 5);
@@ -104,15 +102,14 @@ class RefusalsTest {
   void aRefusalAboveTheHeadDropsNothingBelow() throws Exception {
     Recorder[] holder = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 2) {
-                session.nack(0x03, sequence, "no");
-              } else if (holder[0].connection() > 0) {
-                // Not on the first connection: there 0 and 1 may or may not be in.
-                holder[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 2) {
+            session.nack(0x03, sequence, "no");
+          } else if (holder[0].connection() > 0) {
+            // Not on the first connection: there 0 and 1 may or may not be in.
+            holder[0].accept(session, sequence, message);
+          }
+        });
     holder[0] = script;
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, "on_schema_error=drop;").build()) {
@@ -131,24 +128,23 @@ class RefusalsTest {
     AtomicInteger worst = new AtomicInteger();
     Recorder[] holder = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              Recorder self = holder[0];
-              if (self.connection() == 0) {
-                if (n == 9) {
-                  session.nack(0x06, sequence, "only now");
-                }
-                return;
-              }
-              worst.accumulateAndGet(unanswered.incrementAndGet(), Math::max);
-              // Answers late, so that a sender that does not wait would be seen.
-              session.later(
-                  5,
-                  () -> {
-                    unanswered.decrementAndGet();
-                    self.accept(session, sequence, message);
-                  });
-            });
+        new Recorder((session, sequence, n, message) -> {
+          Recorder self = holder[0];
+          if (self.connection() == 0) {
+            if (n == 9) {
+              session.nack(0x06, sequence, "only now");
+            }
+            return;
+          }
+          worst.accumulateAndGet(unanswered.incrementAndGet(), Math::max);
+          // Answers late, so that a sender that does not wait would be seen.
+          session.later(
+              5,
+              () -> {
+                unanswered.decrementAndGet();
+                self.accept(session, sequence, message);
+              });
+        });
     holder[0] = script;
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, "on_internal_error=retry;").build()) {
@@ -165,29 +161,27 @@ class RefusalsTest {
   void nothingIsDroppedThatCannotBeKept() throws Exception {
     Recorder[] holder = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 0) {
-                session.nack(0x09, sequence, "no");
-              } else {
-                holder[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 0) {
+            session.nack(0x09, sequence, "no");
+          } else {
+            holder[0].accept(session, sequence, message);
+          }
+        });
     holder[0] = script;
     AtomicInteger tries = new AtomicInteger();
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
             builder(server, "on_write_error=drop;poison_min_escalation_window_millis=0;")
-                .deadLetters(
-                    (slot, fsn, frame, error) -> {
-                      if (tries.incrementAndGet() < 5) {
-                        if (tries.get() % 2 == 0) {
-                          throw new IllegalStateException("file system closed");
-                        }
-                        throw new IOException("disk full");
-                      }
-                      return "there";
-                    })
+                .deadLetters((slot, fsn, frame, error) -> {
+                  if (tries.incrementAndGet() < 5) {
+                    if (tries.get() % 2 == 0) {
+                      throw new IllegalStateException("file system closed");
+                    }
+                    throw new IOException("disk full");
+                  }
+                  return "there";
+                })
                 .build()) {
       publish(sender, 2);
       sender.awaitAcked(1);
@@ -243,15 +237,14 @@ class RefusalsTest {
   void afterARefusalNothingMoreIsRead() throws Exception {
     Recorder[] holder = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (holder[0].connection() == 0) {
-                session.nack(0x06, sequence, "no");
-                session.ok(sequence);
-              } else {
-                holder[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (holder[0].connection() == 0) {
+            session.nack(0x06, sequence, "no");
+            session.ok(sequence);
+          } else {
+            holder[0].accept(session, sequence, message);
+          }
+        });
     holder[0] = script;
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, "on_internal_error=retry;").build()) {
@@ -288,14 +281,13 @@ class RefusalsTest {
     AtomicInteger refusals = new AtomicInteger(40);
     AtomicBoolean stateWasSeen = new AtomicBoolean();
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (refusals.getAndDecrement() > 0 || !stateWasSeen.get()) {
-                session.nack(0x09, sequence, "table is busy");
-              } else {
-                holder[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (refusals.getAndDecrement() > 0 || !stateWasSeen.get()) {
+            session.nack(0x09, sequence, "table is busy");
+          } else {
+            holder[0].accept(session, sequence, message);
+          }
+        });
     holder[0] = script;
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
@@ -317,14 +309,13 @@ class RefusalsTest {
   void theSinkGivesUpAFrameWhenOthersOfItsTableGoThrough() throws Exception {
     Recorder[] holder = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 1000) {
-                session.nack(0x09, sequence, "not this one");
-              } else {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 1000) {
+            session.nack(0x09, sequence, "not this one");
+          } else {
+            session.ok(sequence);
+          }
+        });
     holder[0] = script;
     try (ScriptServer server = new ScriptServer(script)) {
       Sender stuck =
@@ -368,14 +359,13 @@ class RefusalsTest {
   void aRefusalOfWhatWasNeverSentHarmsNoFrame() throws Exception {
     Recorder[] holder = new Recorder[1];
     Recorder script =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (holder[0].connection() == 0) {
-                session.nack(0x03, sequence + 7, "who?");
-              } else {
-                holder[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (holder[0].connection() == 0) {
+            session.nack(0x03, sequence + 7, "who?");
+          } else {
+            holder[0].accept(session, sequence, message);
+          }
+        });
     holder[0] = script;
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, "").build()) {

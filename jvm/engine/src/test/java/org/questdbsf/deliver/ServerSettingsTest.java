@@ -51,17 +51,16 @@ class ServerSettingsTest extends WithTestServer {
   void framesThatTheServerCommitsEarlyArriveOnce() throws Exception {
     server.script().apply("{\"like\": \"july\", \"max_uncommitted_rows\": 50}");
     String log =
-        Logs.of(
-            () -> {
-              try (Sender sender = open("")) {
-                for (int from = 0; from < 400; from += 100) {
-                  write(sender, from, from + 10);
-                  write(sender, from + 10, from + 100);
-                  assertTrue(sender.drain(30_000));
-                }
-                assertEquals(0, sender.counters().framesReplayed());
-              }
-            });
+        Logs.of(() -> {
+          try (Sender sender = open("")) {
+            for (int from = 0; from < 400; from += 100) {
+              write(sender, from, from + 10);
+              write(sender, from + 10, from + 100);
+              assertTrue(sender.drain(30_000));
+            }
+            assertEquals(0, sender.counters().framesReplayed());
+          }
+        });
     assertRowCount(400);
     assertEquals(1, Warnings.logged(log, WarningCode.ACK_INCOMPLETE).size(), log);
   }

@@ -63,11 +63,10 @@ class TurnsTest implements ScriptServer.Script {
   }
 
   private void releaseOks() throws InterruptedException {
-    server.run(
-        () -> {
-          holds = false;
-          heldOks.forEach(Runnable::run);
-        });
+    server.run(() -> {
+      holds = false;
+      heldOks.forEach(Runnable::run);
+    });
   }
 
   @AfterEach

@@ -39,14 +39,13 @@ class UnacknowledgedTest {
         List.<Consumer<Session>>of(
             session -> {}, session -> session.raw(unknown), session -> session.okNaming(0))) {
       Recorder talker =
-          new Recorder(
-              (session, sequence, n, message) -> {
-                if (n == 0) {
-                  session.ok(sequence);
-                } else {
-                  talkOn(session, talk);
-                }
-              });
+          new Recorder((session, sequence, n, message) -> {
+            if (n == 0) {
+              session.ok(sequence);
+            } else {
+              talkOn(session, talk);
+            }
+          });
       Recorder alive = Recorder.accepting();
       try (EngineContext context = clock.newContext();
           ScriptServer first = new ScriptServer(talker);
@@ -70,11 +69,10 @@ class UnacknowledgedTest {
     String keys =
         "ack_timeout_millis=1000;request_durable_ack=on;durable_ack_keepalive_interval_millis=10;";
     Recorder slow =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              session.ok(sequence);
-              clock.passMillis(10);
-            });
+        new Recorder((session, sequence, n, message) -> {
+          session.ok(sequence);
+          clock.passMillis(10);
+        });
     slow.upgrades = c -> ScriptServer.Upgrade.accept("X-QWP-Durable-Ack", "enabled");
     try (EngineContext context = clock.newContext();
         ScriptServer server = new ScriptServer(slow);
@@ -128,11 +126,10 @@ class UnacknowledgedTest {
     AtomicReference<Sender> watched = new AtomicReference<>();
     List<SenderState.Kind> states = new CopyOnWriteArrayList<>();
     Recorder silent =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              states.add(watched.get().state().kind());
-              clock.passMillis(50);
-            });
+        new Recorder((session, sequence, n, message) -> {
+          states.add(watched.get().state().kind());
+          clock.passMillis(50);
+        });
     List<SenderError> told = new CopyOnWriteArrayList<>();
     try (EngineContext context = clock.newContext();
         ScriptServer server = new ScriptServer(silent)) {

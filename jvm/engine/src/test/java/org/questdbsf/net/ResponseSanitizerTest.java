@@ -105,11 +105,10 @@ class ResponseSanitizerTest {
 
   private static void assertClean(String answer, String header) throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.readRequest();
-              peer.write(utf8(answer));
-            })) {
+        new RawServer(peer -> {
+          peer.readRequest();
+          peer.write(utf8(answer));
+        })) {
       Endpoint e = server.endpoint();
       ConnectSettings settings = QwpConnectionTest.settings(e, () -> header);
       RecordedEvents events = new RecordedEvents();
@@ -162,14 +161,13 @@ class ResponseSanitizerTest {
     String header = HEADERS.get(1);
     RecordedEvents events = new RecordedEvents();
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              peer.readFrame();
-              peer.reply(RawServer.nack(9, 0, "no\u001b[2J, " + header));
-              peer.close(1011, "bye\r\n" + TOKEN);
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          peer.readFrame();
+          peer.reply(RawServer.nack(9, 0, "no\u001b[2J, " + header));
+          peer.close(1011, "bye\r\n" + TOKEN);
+          peer.readFrame();
+        })) {
       Endpoint e = server.endpoint();
       QwpConnection c = QwpConnection.open(e, QwpConnectionTest.settings(e, () -> header), events);
       QwpConnectionTest.send(c, new byte[] {1});

@@ -17,11 +17,10 @@ class DrainerEventsTest {
     List<String> heard = new CopyOnWriteArrayList<>();
     Semaphore turns = new Semaphore(0);
     DrainerEvents events =
-        new DrainerEvents(
-            event -> {
-              turns.acquireUninterruptibly();
-              heard.add(event.kind() + " " + event.ackedFsn() + "/" + event.publishedFsn());
-            });
+        new DrainerEvents(event -> {
+          turns.acquireUninterruptibly();
+          heard.add(event.kind() + " " + event.ackedFsn() + "/" + event.publishedFsn());
+        });
     events.started("slot", -1, 9);
     events.polled("slot", 2);
     assertFalse(events.awaitHandled(0));

@@ -211,10 +211,9 @@ class DrainerPoolTest extends OrphanSlots {
         }
       }
     }
-    await(
-        () ->
-            Thread.getAllStackTraces().keySet().stream()
-                .map(Thread::getName)
-                .noneMatch(n -> n.startsWith("questdb-sf-orphan") || n.contains("send-app")));
+    await(() ->
+        Thread.getAllStackTraces().keySet().stream()
+            .map(Thread::getName)
+            .noneMatch(n -> n.startsWith("questdb-sf-orphan") || n.contains("send-app")));
   }
 }

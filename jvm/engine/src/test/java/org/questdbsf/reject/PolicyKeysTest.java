@@ -51,14 +51,11 @@ class PolicyKeysTest {
   static Stream<Case> cases() {
     List<Case> cases = new ArrayList<>();
     for (ConfigPreset preset : ConfigPreset.values()) {
-      STATUSES.forEach(
-          (key, statuses) ->
-              POLICIES
-                  .keySet()
-                  .forEach(
-                      value ->
-                          statuses.forEach(
-                              status -> cases.add(new Case(preset, key, value, status)))));
+      STATUSES.forEach((key, statuses) ->
+          POLICIES
+              .keySet()
+              .forEach(value ->
+                  statuses.forEach(status -> cases.add(new Case(preset, key, value, status)))));
     }
     return cases.stream();
   }
@@ -81,14 +78,13 @@ class PolicyKeysTest {
     Policy policy = POLICIES.get(one.value);
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (self[0].connection() == 0) {
-                session.nack(one.status, sequence, "no");
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (self[0].connection() == 0) {
+            session.nack(one.status, sequence, "no");
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     List<SenderError> told = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(self[0])) {
       SenderBuilder builder =

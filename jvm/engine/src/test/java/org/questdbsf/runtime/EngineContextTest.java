@@ -44,12 +44,11 @@ class EngineContextTest {
     List<Future<Integer>> found = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       found.add(
-          threads.submit(
-              () -> {
-                together.countDown();
-                together.await();
-                return part.in(context);
-              }));
+          threads.submit(() -> {
+            together.countDown();
+            together.await();
+            return part.in(context);
+          }));
     }
     for (Future<Integer> one : found) {
       assertEquals(1, one.get());
@@ -63,11 +62,10 @@ class EngineContextTest {
     List<String> closed = new ArrayList<>();
     PerContext<AutoCloseable> low = PerContext.of(() -> () -> closed.add("low"));
     PerContext<AutoCloseable> high =
-        PerContext.with(
-            context -> {
-              low.in(context);
-              return () -> closed.add("high");
-            });
+        PerContext.with(context -> {
+          low.in(context);
+          return () -> closed.add("high");
+        });
     try (EngineContext context = context()) {
       assertSame(high.in(context), high.in(context));
     }

@@ -24,11 +24,10 @@ class StandInsTest {
     var log = EscapingLogger.of(StandInsTest.class);
     StandIns.addStaging("cut_staging_1", "a_long_name");
     String lines =
-        Logs.of(
-            () -> {
-              WarningLog.warn(log, WarningCode.STORED_AS_TEXT, "'{}'", "cut_staging_1");
-              WarningLog.warn(log, WarningCode.TEMPORARY_TABLE_LEFT, "'{}'", "cut_staging_1");
-            });
+        Logs.of(() -> {
+          WarningLog.warn(log, WarningCode.STORED_AS_TEXT, "'{}'", "cut_staging_1");
+          WarningLog.warn(log, WarningCode.TEMPORARY_TABLE_LEFT, "'{}'", "cut_staging_1");
+        });
     StandIns.remove("cut_staging_1");
     assertTrue(lines.contains("[STORED_AS_TEXT] 'a_long_name'"), lines);
     assertTrue(lines.contains("[TEMPORARY_TABLE_LEFT] 'cut_staging_1'"), lines);

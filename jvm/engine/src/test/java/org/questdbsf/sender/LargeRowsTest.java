@@ -353,13 +353,12 @@ class LargeRowsTest {
         Sender sender =
             Senders.builder(server.address(), KEYS)
                 .errorHandler(error -> {})
-                .deadLetters(
-                    (slot, fsn, frame, error) -> {
-                      if (full[0]) {
-                        throw new IOException("no room");
-                      }
-                      return "somewhere";
-                    })
+                .deadLetters((slot, fsn, frame, error) -> {
+                  if (full[0]) {
+                    throw new IOException("no room");
+                  }
+                  return "somewhere";
+                })
                 .build()) {
       writeThenShrink(sender, server);
       SfException thrown = assertThrows(SfException.class, sender::flush);

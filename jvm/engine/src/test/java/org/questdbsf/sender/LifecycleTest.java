@@ -51,14 +51,13 @@ class LifecycleTest {
   private static Throwable interrupted(ThrowingRunnable action) throws InterruptedException {
     AtomicReference<Throwable> thrown = new AtomicReference<>();
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                action.run();
-              } catch (Throwable e) {
-                thrown.set(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            action.run();
+          } catch (Throwable e) {
+            thrown.set(e);
+          }
+        });
     thread.start();
     assertTrueEventually(
         () ->
@@ -146,14 +145,13 @@ class LifecycleTest {
           Senders.builder(server.address(), SMALL + LONG_APPEND).errorHandler(error -> {}).build();
       AtomicReference<Throwable> thrown = new AtomicReference<>();
       Thread producer =
-          new Thread(
-              () -> {
-                try {
-                  fill(sender);
-                } catch (Throwable e) {
-                  thrown.set(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              fill(sender);
+            } catch (Throwable e) {
+              thrown.set(e);
+            }
+          });
       producer.start();
       assertTrueEventually(
           () -> sender.state().kind() == SenderState.Kind.BACKPRESSURE, "back-pressure");
@@ -229,11 +227,10 @@ class LifecycleTest {
       boolean[] kept = new boolean[1];
       assertEquals(
           null,
-          interrupted(
-              () -> {
-                Senders.assertCloseAbandons(sender);
-                kept[0] = Thread.currentThread().isInterrupted();
-              }));
+          interrupted(() -> {
+            Senders.assertCloseAbandons(sender);
+            kept[0] = Thread.currentThread().isInterrupted();
+          }));
       assertTrue(kept[0]);
       assertEquals(0, threads("questdb-sf-send-interrupted-close"));
     }
@@ -302,15 +299,14 @@ class LifecycleTest {
       CountDownLatch closed = new CountDownLatch(1);
       sender.set(
           Senders.builder(server.address(), "")
-              .errorHandler(
-                  error -> {
-                    try {
-                      sender.get().close();
-                    } catch (SfException e) {
-                      assertEquals(ErrorCode.SERVER_REJECTED, e.code());
-                    }
-                    closed.countDown();
-                  })
+              .errorHandler(error -> {
+                try {
+                  sender.get().close();
+                } catch (SfException e) {
+                  assertEquals(ErrorCode.SERVER_REJECTED, e.code());
+                }
+                closed.countDown();
+              })
               .build());
       Senders.publish(sender.get(), "t", 0, 1);
       closed.await();

@@ -222,17 +222,16 @@ class ManySymbolsTest {
       long[] written = {0};
       long quiet = System.nanoTime() + 1_200_000_000L; // two lines of a kind are a second apart
       String said =
-          Logs.of(
-              () -> {
-                while (written[0] < 5_000 || System.nanoTime() < quiet) {
-                  write(sender, "t", written[0], written[0] += 100);
-                  sender.flush();
-                  SenderState state = sender.state();
-                  assertEquals(SenderState.Kind.OK, state.kind(), state.toString());
-                  sender.awaitAcked(sender.publishedFsn()); // or the backlog takes long to drain
-                }
-                assertTrue(sender.drain(30_000));
-              });
+          Logs.of(() -> {
+            while (written[0] < 5_000 || System.nanoTime() < quiet) {
+              write(sender, "t", written[0], written[0] += 100);
+              sender.flush();
+              SenderState state = sender.state();
+              assertEquals(SenderState.Kind.OK, state.kind(), state.toString());
+              sender.awaitAcked(sender.publishedFsn()); // or the backlog takes long to drain
+            }
+            assertTrue(sender.drain(30_000));
+          });
       assertFalse(said.contains("connect"), said);
       assertTrueEventually(() -> script.dictionaries.size() > 40, "a connection each");
       assertEquals(List.of(), told);

@@ -94,11 +94,10 @@ class ManyTablesTest {
   void onlyBlocksThatHaveChangedAreMeasured() {
     AtomicInteger measured = new AtomicInteger();
     FilledBlocks filled =
-        new FilledBlocks(
-            block -> {
-              measured.incrementAndGet();
-              return block.encodedBytes();
-            });
+        new FilledBlocks(block -> {
+          measured.incrementAndGet();
+          return block.encodedBytes();
+        });
     SymbolDictionary symbols = new SymbolDictionary();
     List<TableBlock> blocks =
         IntStream.range(0, 100).mapToObj(n -> new TableBlock("t" + n, symbols, 127)).toList();

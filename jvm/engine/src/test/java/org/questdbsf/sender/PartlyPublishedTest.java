@@ -256,11 +256,10 @@ class PartlyPublishedTest {
   }
 
   private static void answerAgain(ScriptServer server, Script script) throws InterruptedException {
-    server.run(
-        () -> {
-          script.answers = true;
-          server.open.forEach(PartlyPublishedTest::acknowledge);
-        });
+    server.run(() -> {
+      script.answers = true;
+      server.open.forEach(PartlyPublishedTest::acknowledge);
+    });
   }
 
   private static boolean tryWrite(Sender sender, String table, long n, int bytes) throws Exception {
@@ -351,24 +350,22 @@ class PartlyPublishedTest {
     Recorder[] self = new Recorder[1];
     boolean[] answers = {false};
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              database.accept(message);
-              if (answers[0]) {
-                session.ok(sequence);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          database.accept(message);
+          if (answers[0]) {
+            session.ok(sequence);
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = Senders.open(server, FULL_SOON)) {
       TableBlock block = sender.newBlock("t");
       add(block, 0, 1000);
       overfill(sender, block);
       assertTrueEventually(() -> self[0].all().size() > sender.publishedFsn(), "sent");
-      server.run(
-          () -> {
-            answers[0] = true;
-            server.open.forEach(s -> s.ok(s.received() - 1));
-          });
+      server.run(() -> {
+        answers[0] = true;
+        server.open.forEach(s -> s.ok(s.received() - 1));
+      });
       add(block, 1000, 1100);
       while (block.rows() > 0) {
         tryPublish(sender, block);

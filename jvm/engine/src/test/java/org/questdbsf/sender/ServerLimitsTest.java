@@ -46,15 +46,14 @@ class ServerLimitsTest {
     try (EngineContext context = new EngineContext(Clock.SYSTEM, DiskIo.PRODUCTION);
         ScriptServer server = new ScriptServer(new Database().acceptAll())) {
       String log =
-          Logs.of(
-              () -> {
-                for (int value : new int[] {most, 1_000_000, 1_000_000}) {
-                  Senders.builder(server.address(), key + "=" + value + ";")
-                      .context(context)
-                      .build()
-                      .close();
-                }
-              });
+          Logs.of(() -> {
+            for (int value : new int[] {most, 1_000_000, 1_000_000}) {
+              Senders.builder(server.address(), key + "=" + value + ";")
+                  .context(context)
+                  .build()
+                  .close();
+            }
+          });
       List<String> warnings = log.lines().filter(line -> line.contains(key + "=")).toList();
       assertEquals(1, warnings.size(), log);
       assertTrue(

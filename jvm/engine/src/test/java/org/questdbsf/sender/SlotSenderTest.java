@@ -117,15 +117,14 @@ class SlotSenderTest {
   void everyFrameOfFormatOneCarriesItsSymbols() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              assertEquals(0, message.deltaStart());
-              assertTrue(message.delta().size() >= n + 1, "symbols in frame " + n);
-              self[0].accept(session, sequence, message);
-              if (n == 5 && self[0].connection() == 0) {
-                session.reset();
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          assertEquals(0, message.deltaStart());
+          assertTrue(message.delta().size() >= n + 1, "symbols in frame " + n);
+          self[0].accept(session, sequence, message);
+          if (n == 5 && self[0].connection() == 0) {
+            session.reset();
+          }
+        });
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server.address(), "sf_format=1;").build()) {
       for (int n = 0; n < 10; n++) {
@@ -185,14 +184,13 @@ class SlotSenderTest {
   void droppedFramesAreKeptBesideTheSlot() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
-        new Recorder(
-            (session, sequence, n, message) -> {
-              if (n == 1) {
-                session.nack(0x03, sequence, "no");
-              } else {
-                self[0].accept(session, sequence, message);
-              }
-            });
+        new Recorder((session, sequence, n, message) -> {
+          if (n == 1) {
+            session.nack(0x03, sequence, "no");
+          } else {
+            self[0].accept(session, sequence, message);
+          }
+        });
     List<SenderError> errors = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(self[0]);
         Sender sender = builder(server.address(), "").errorHandler(errors::add).build()) {

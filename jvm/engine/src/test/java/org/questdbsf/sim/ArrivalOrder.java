@@ -40,17 +40,16 @@ final class ArrivalOrder {
    */
   List<String> stale(LongPredicate isLetter) {
     List<String> found = new ArrayList<>();
-    arrivals.forEach(
-        (place, rows) -> {
-          Row last = rows.get(rows.size() - 1);
-          if (place.table.droppedAt < 0 && hasAlwaysHadKeys(place.table)) {
-            rows.stream()
-                .filter(row -> row.batch > last.batch)
-                .filter(row -> row.writer != last.writer || !isCutShort(row, isLetter))
-                .findFirst()
-                .ifPresent(row -> found.add(last + " has replaced " + row));
-          }
-        });
+    arrivals.forEach((place, rows) -> {
+      Row last = rows.get(rows.size() - 1);
+      if (place.table.droppedAt < 0 && hasAlwaysHadKeys(place.table)) {
+        rows.stream()
+            .filter(row -> row.batch > last.batch)
+            .filter(row -> row.writer != last.writer || !isCutShort(row, isLetter))
+            .findFirst()
+            .ifPresent(row -> found.add(last + " has replaced " + row));
+      }
+    });
     return found;
   }
 

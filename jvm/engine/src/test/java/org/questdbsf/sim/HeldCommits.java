@@ -253,12 +253,11 @@ final class HeldCommits {
       Transaction asked = transaction;
       Consumer<Set<String>> answer =
           stored ->
-              afterSql(
-                  () -> {
-                    if (asked == transaction) {
-                      asked.answer(turn, verdict(stored));
-                    }
-                  });
+              afterSql(() -> {
+                if (asked == transaction) {
+                  asked.answer(turn, verdict(stored));
+                }
+              });
       if (turn.last() == null && !mayBeRepeated) {
         answer.accept(Set.of());
         return;
@@ -268,11 +267,10 @@ final class HeldCommits {
         answer.accept(storedTables("at once"));
         return;
       }
-      afterSql(
-          () -> {
-            fence();
-            afterSql(() -> answer.accept(storedTables("after a fence")));
-          });
+      afterSql(() -> {
+        fence();
+        afterSql(() -> answer.accept(storedTables("after a fence")));
+      });
     }
 
     /** Only after an error inside the commit do the rows themselves decide. */

@@ -204,13 +204,12 @@ final class ModelConnection {
       addColumns(writer, block);
       for (Map<String, Object> values : rowsOf(block)) {
         Map<Integer, Object> cells = new HashMap<>();
-        values.forEach(
-            (name, value) -> {
-              var to = writer.schema.columns().get(name.isEmpty() ? writer.table.designated : name);
-              if (to != null) {
-                cells.put(to.number(), ModelTable.cast(value, to.type()));
-              }
-            });
+        values.forEach((name, value) -> {
+          var to = writer.schema.columns().get(name.isEmpty() ? writer.table.designated : name);
+          if (to != null) {
+            cells.put(to.number(), ModelTable.cast(value, to.type()));
+          }
+        });
         writer.cells.add(cells);
         writer.firstSentAt = Math.min(writer.firstSentAt, message.sentAt);
         writer.rows.add(new Row(values, message.sentAt));

@@ -34,11 +34,10 @@ final class ModelTable {
     /** Whether the columns keep a row's values exactly. */
     boolean fits(Map<String, Object> values) {
       return columns.entrySet().stream()
-          .allMatch(
-              column -> {
-                Object value = values.get(column.getKey());
-                return Objects.equals(value, cast(value, column.getValue().type));
-              });
+          .allMatch(column -> {
+            Object value = values.get(column.getKey());
+            return Objects.equals(value, cast(value, column.getValue().type));
+          });
     }
   }
 
@@ -168,13 +167,8 @@ final class ModelTable {
   /** Whether a column has ever been dropped or renamed. */
   boolean hasLostColumn() {
     return IntStream.range(1, schemas.size())
-        .anyMatch(
-            i ->
-                !schemas
-                    .get(i)
-                    .columns()
-                    .keySet()
-                    .containsAll(schemas.get(i - 1).columns().keySet()));
+        .anyMatch(i ->
+            !schemas.get(i).columns().keySet().containsAll(schemas.get(i - 1).columns().keySet()));
   }
 
   boolean isSuspended() {

@@ -202,18 +202,17 @@ final class Oracle {
 
   /** OKs are cumulative, so a frame that no OK can prove affects all rows in doubt beside it. */
   private void excuseUnprovable() {
-    newestConnections.forEach(
-        (writer, connection) -> {
-          if (waitsForReplacedTable(writer, connection)) {
-            disturbed(connection, "replaced table");
-          } else if (!resends(connection).hasUnnamedInDoubt()) {
-            withUnknownTable.remove(connection);
-          } else if (lacksLogin(connection, time.now())) {
-            disturbed(connection, "unnamed commit without SQL");
-          } else if (withUnknownTable.contains(connection)) {
-            disturbed(connection, "unnamed commit to an unknown table");
-          }
-        });
+    newestConnections.forEach((writer, connection) -> {
+      if (waitsForReplacedTable(writer, connection)) {
+        disturbed(connection, "replaced table");
+      } else if (!resends(connection).hasUnnamedInDoubt()) {
+        withUnknownTable.remove(connection);
+      } else if (lacksLogin(connection, time.now())) {
+        disturbed(connection, "unnamed commit without SQL");
+      } else if (withUnknownTable.contains(connection)) {
+        disturbed(connection, "unnamed commit to an unknown table");
+      }
+    });
   }
 
   private boolean waitsForReplacedTable(int writer, ModelConnection connection) {
@@ -323,20 +322,19 @@ final class Oracle {
       Map<Integer, Object> cells,
       long sentAt) {
     ModelTable.Schema schema = table.schema();
-    row.values.forEach(
-        (name, value) -> {
-          String column = name.isEmpty() ? table.designated : name;
-          ModelTable.Column to = schema.columns().get(column);
-          Object stored = to == null ? null : ModelTable.cast(cells.get(to.number()), to.type());
-          long changedAt = lastChange(table, column);
-          if (value.equals(stored) || isInWindow(connection, changedAt, sentAt)) {
-            return;
-          } else if (isChangedTwice(table, column, connection)) {
-            reached.add("altered by two changes between lookups");
-          } else {
-            altered(row, "has " + column + "=" + stored, sentAt - changedAt);
-          }
-        });
+    row.values.forEach((name, value) -> {
+      String column = name.isEmpty() ? table.designated : name;
+      ModelTable.Column to = schema.columns().get(column);
+      Object stored = to == null ? null : ModelTable.cast(cells.get(to.number()), to.type());
+      long changedAt = lastChange(table, column);
+      if (value.equals(stored) || isInWindow(connection, changedAt, sentAt)) {
+        return;
+      } else if (isChangedTwice(table, column, connection)) {
+        reached.add("altered by two changes between lookups");
+      } else {
+        altered(row, "has " + column + "=" + stored, sentAt - changedAt);
+      }
+    });
     // The server recreates a dropped table without keys, which the writer restores afterwards.
     boolean needsKeys = history.writers().get(row.writer) == History.Kind.KEYED;
     if (needsKeys && !schema.keys().contains("n") && !table.byFrame) {
@@ -365,11 +363,10 @@ final class Oracle {
     List<ModelTable.Schema> versions = table.schemas;
     List<Integer> changes =
         IntStream.range(1, versions.size())
-            .filter(
-                i ->
-                    !Objects.equals(
-                        versions.get(i - 1).columns().get(column),
-                        versions.get(i).columns().get(column)))
+            .filter(i ->
+                !Objects.equals(
+                    versions.get(i - 1).columns().get(column),
+                    versions.get(i).columns().get(column)))
             .boxed()
             .toList();
     int kept = versions.indexOf(connection.committedBy);
@@ -431,11 +428,10 @@ final class Oracle {
             && (lacksLogin(row.discardedBy, time.now())
                 || resends(row.discardedBy).hasEndedWithoutSql())
             && commits.stream()
-                .anyMatch(
-                    other ->
-                        other.by != row.discardedBy
-                            && other.table.id > row.discardedFrom.id
-                            && other.table.firstName().equals(row.discardedFrom.firstName()));
+                .anyMatch(other ->
+                    other.by != row.discardedBy
+                        && other.table.id > row.discardedFrom.id
+                        && other.table.firstName().equals(row.discardedFrom.firstName()));
     if (hidden) {
       reached.add("lost without SQL beside another writer");
     } else if (blind && row.sentBeforeDrop) {

@@ -255,10 +255,9 @@ final class SimLoop {
         new MessageDecoder(new ConnectionSymbols())
             .decode(bytes, 0, bytes.length)
             .tables()
-            .forEach(
-                block ->
-                    ModelConnection.rowsOf(block)
-                        .forEach(row -> world.oracle.lettered(row, decidedAt)));
+            .forEach(block ->
+                ModelConnection.rowsOf(block)
+                    .forEach(row -> world.oracle.lettered(row, decidedAt)));
       } catch (MalformedMessageException e) {
         world.oracle.garbled(e.getMessage());
       }

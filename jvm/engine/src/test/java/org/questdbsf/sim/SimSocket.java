@@ -40,14 +40,13 @@ final class SimSocket {
     long madeAt = time.now();
     Runnable arrived = world.oracle.resends(server).acknowledging(ok.sequence() > answered + 1);
     answered = ok.sequence();
-    carry(
-        () -> {
-          arrived.run();
-          if (world.history.release() == Release.V10_2) {
-            world.oracle.told(madeAt, time.now());
-          }
-          client.accept(new Event.Replied(reply));
-        });
+    carry(() -> {
+      arrived.run();
+      if (world.history.release() == Release.V10_2) {
+        world.oracle.told(madeAt, time.now());
+      }
+      client.accept(new Event.Replied(reply));
+    });
   }
 
   private void carry(Runnable arrival) {

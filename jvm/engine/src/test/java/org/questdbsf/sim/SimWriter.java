@@ -84,11 +84,10 @@ final class SimWriter implements AutoCloseable {
     SegmentBudget.Share share = new SegmentBudget(config.totalBytes()).open(config.segmentBytes());
     this.ring =
         SegmentRing.memory(config.ringSettings(), share, SegmentKeeper.of(EngineContext.shared()));
-    ring.onPublished(
-        () -> {
-          VarHandle.fullFence(); // for the ring's keeper
-          loop.wake();
-        });
+    ring.onPublished(() -> {
+      VarHandle.fullFence(); // for the ring's keeper
+      loop.wake();
+    });
     open(process);
   }
 

@@ -157,11 +157,8 @@ final class Simulation {
   private boolean mayWaitForNeighbour(SimWriter writer) {
     return history.has(Verb.CORRECT)
         && writers.stream()
-            .anyMatch(
-                other ->
-                    other.process == writer.process
-                        && !other.isDrained()
-                        && mayWaitForOperator(other));
+            .anyMatch(other ->
+                other.process == writer.process && !other.isDrained() && mayWaitForOperator(other));
   }
 
   /**

@@ -199,12 +199,11 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   private Optional<CatalogTable> lookUp(Identifier table) {
     return read(table)
         .or(() -> recoverOverwrite(table) ? read(table) : Optional.empty())
-        .map(
-            read -> {
-              cached.loaded(read.described().name(), table);
-              CatalogTable loaded = new CatalogTable(cached, table, options, read);
-              return Pipelines.isRunning() ? loaded.in(pipeline) : loaded;
-            });
+        .map(read -> {
+          cached.loaded(read.described().name(), table);
+          CatalogTable loaded = new CatalogTable(cached, table, options, read);
+          return Pipelines.isRunning() ? loaded.in(pipeline) : loaded;
+        });
   }
 
   /** Runs a lookup, with which each statement begins, and so meets an outage first. */
@@ -218,9 +217,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private Optional<ReadTable> read(Identifier table) {
     return unambiguous(table)
-        .flatMap(
-            stored ->
-                asked(() -> ReadTable.find(options.forRead(stored, Map.of()), SinkException::of)));
+        .flatMap(stored ->
+            asked(() -> ReadTable.find(options.forRead(stored, Map.of()), SinkException::of)));
   }
 
   private Optional<TableDescription> restored(Identifier table) {
@@ -234,9 +232,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   private boolean recoverOverwrite(Identifier table) {
     Optional<String> stored = inQuestDb(table);
     return stored.isPresent()
-        && asked(
-            () ->
-                options.server().run((sql, host) -> SwapRecovery.recover(sql, host, stored.get())));
+        && asked(() ->
+            options.server().run((sql, host) -> SwapRecovery.recover(sql, host, stored.get())));
   }
 
   private CatalogTable load(Identifier spelling, TableDescription table) {

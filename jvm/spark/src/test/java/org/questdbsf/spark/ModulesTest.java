@@ -89,9 +89,8 @@ class ModulesTest {
     Stream.of(ENGINE, TABLES, SPARK)
         .flatMap(JavaClasses::stream)
         .filter(c -> c.isTopLevelClass() && !c.getSimpleName().equals("package-info"))
-        .forEach(
-            c ->
-                byName.computeIfAbsent(c.getSimpleName(), n -> new ArrayList<>()).add(c.getName()));
+        .forEach(c ->
+            byName.computeIfAbsent(c.getSimpleName(), n -> new ArrayList<>()).add(c.getName()));
     assertEquals(List.of(), byName.values().stream().filter(same -> same.size() > 1).toList());
   }
 

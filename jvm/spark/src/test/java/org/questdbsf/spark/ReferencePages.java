@@ -183,14 +183,12 @@ public final class ReferencePages {
         """);
     Map<String, List<String>> byAdvice = new LinkedHashMap<>();
     ConnectString.unsupported()
-        .forEach(
-            (key, advice) ->
-                byAdvice.computeIfAbsent(advice, unused -> new ArrayList<>()).add(code(key)));
-    byAdvice.forEach(
-        (advice, keys) -> {
-          String sentence = Character.toUpperCase(advice.charAt(0)) + advice.substring(1) + ".";
-          row(page, String.join(", ", keys), sentence.replaceAll("\\w+[_=][^ ,.]+", "`$0`"));
-        });
+        .forEach((key, advice) ->
+            byAdvice.computeIfAbsent(advice, unused -> new ArrayList<>()).add(code(key)));
+    byAdvice.forEach((advice, keys) -> {
+      String sentence = Character.toUpperCase(advice.charAt(0)) + advice.substring(1) + ".";
+      row(page, String.join(", ", keys), sentence.replaceAll("\\w+[_=][^ ,.]+", "`$0`"));
+    });
   }
 
   /** Describes only the keys that the sink lacks, or that mean something else there. */

@@ -29,11 +29,10 @@ public final class RowReceiver implements BeforeEachCallback, AfterEachCallback 
   @Override
   public void beforeEach(ExtensionContext test) throws InterruptedException {
     server =
-        new ScriptServer(
-            (session, sequence, message) -> {
-              blocks.addAll(message.tables());
-              session.ok(sequence);
-            });
+        new ScriptServer((session, sequence, message) -> {
+          blocks.addAll(message.tables());
+          session.ok(sequence);
+        });
   }
 
   @Override

@@ -44,12 +44,11 @@ final class SinkRules {
     packages
         .lines()
         .map(line -> List.of(line.trim().split("\\s+")))
-        .forEach(
-            words -> {
-              Set<String> known = Set.copyOf(words.subList(1, words.size()));
-              assertTrue(mayUse.keySet().containsAll(known), words + ": only packages below");
-              mayUse.put(words.get(0), known);
-            });
+        .forEach(words -> {
+          Set<String> known = Set.copyOf(words.subList(1, words.size()));
+          assertTrue(mayUse.keySet().containsAll(known), words + ": only packages below");
+          mayUse.put(words.get(0), known);
+        });
   }
 
   void dependenciesMatchTheList() {

@@ -165,12 +165,11 @@ class ValueRulesTest {
   void aStreamThatCannotEraseValuesRunsWithoutAWarning() throws Exception {
     create("INT", "null", KEYS);
     String log =
-        Logs.of(
-            () -> {
-              runStream(2);
-              sql("INSERT INTO @ VALUES (1, 3, 7)");
-              runStream(3);
-            });
+        Logs.of(() -> {
+          runStream(2);
+          sql("INSERT INTO @ VALUES (1, 3, 7)");
+          runStream(3);
+        });
     assertFalse(log.contains("COLUMNS_OMITTED"), log);
     assertEquals("[[4, 7]]", Arrays.deepToString(totals()));
   }

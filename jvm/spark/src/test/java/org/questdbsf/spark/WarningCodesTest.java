@@ -29,13 +29,11 @@ class WarningCodesTest {
   void onlyTheWarningLogWritesAtTheLevelWarn() {
     List<String> callers =
         PRODUCT.stream()
-            .filter(
-                owner ->
-                    owner.getAccessesFromSelf().stream()
-                        .anyMatch(
-                            call ->
-                                call.getTargetOwner().isEquivalentTo(Logger.class)
-                                    && call.getName().equals("warn")))
+            .filter(owner ->
+                owner.getAccessesFromSelf().stream()
+                    .anyMatch(call ->
+                        call.getTargetOwner().isEquivalentTo(Logger.class)
+                            && call.getName().equals("warn")))
             .map(JavaClass::getName)
             .toList();
 

@@ -173,14 +173,13 @@ public final class LogAudit {
             "SELECT table_name, id, directoryName, walEnabled, table_suspended FROM tables()"
                 + " WHERE id IN (%s) OR table_name IN (%s)".formatted(ids, names))
         .stream()
-        .map(
-            row ->
-                new Listed(
-                    (String) row.get(0),
-                    (Long) row.get(1),
-                    (String) row.get(2),
-                    Boolean.TRUE.equals(row.get(3)),
-                    Boolean.TRUE.equals(row.get(4))))
+        .map(row ->
+            new Listed(
+                (String) row.get(0),
+                (Long) row.get(1),
+                (String) row.get(2),
+                Boolean.TRUE.equals(row.get(3)),
+                Boolean.TRUE.equals(row.get(4))))
         .toList();
   }
 

@@ -372,10 +372,9 @@ public final class MarkerTables {
   private List<Marker> read(String table, String condition)
       throws SqlFailure, InterruptedException {
     return select("attempt, table_name, detail, timestamp::long", table, condition).stream()
-        .map(
-            row ->
-                Marker.parse(
-                    (Long) row.get(0), (String) row.get(1), (String) row.get(2), (Long) row.get(3)))
+        .map(row ->
+            Marker.parse(
+                (Long) row.get(0), (String) row.get(1), (String) row.get(2), (Long) row.get(3)))
         .toList();
   }
 

@@ -124,12 +124,9 @@ final class Outcomes {
     Map<Marker.Id, Marker> last = new LinkedHashMap<>();
     markers.stream()
         .filter(marker -> !except.contains(marker.attempt()))
-        .forEach(
-            marker ->
-                last.merge(
-                    marker.id(),
-                    marker,
-                    BinaryOperator.maxBy(Comparator.comparing(Marker::state))));
+        .forEach(marker ->
+            last.merge(
+                marker.id(), marker, BinaryOperator.maxBy(Comparator.comparing(Marker::state))));
     return last.values();
   }
 

@@ -258,9 +258,8 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
     return Stream.of(text.split(","))
         .filter(range -> !range.isEmpty())
         .map(range -> range.split("-"))
-        .flatMap(
-            ends ->
-                LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[1])).boxed())
+        .flatMap(ends ->
+            LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[1])).boxed())
         .toList();
   }
 }

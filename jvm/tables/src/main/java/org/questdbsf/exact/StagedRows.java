@@ -170,10 +170,9 @@ public record StagedRows(
 
   private static String among(Set<Long> attempts) {
     return ranges(attempts).stream()
-        .map(
-            range ->
-                "%1$s >= %2$sL AND %1$s < %3$sL"
-                    .formatted(Numbering.COLUMN, number(range[0], 0), number(range[1] + 1, 0)))
+        .map(range ->
+            "%1$s >= %2$sL AND %1$s < %3$sL"
+                .formatted(Numbering.COLUMN, number(range[0], 0), number(range[1] + 1, 0)))
         .collect(Collectors.joining(" OR ", "(", ")"));
   }
 

@@ -57,21 +57,20 @@ public class Conditions {
     }
     return column
         .type()
-        .map(
-            type ->
-                switch (type.type()) {
-                  case BYTE, SHORT, INT, LONG, DECIMAL64, DECIMAL128 -> new Integral(column, false);
-                  case DATE, TIMESTAMP, TIMESTAMP_NANOS ->
-                      column.keepsOrder()
-                          ? new Integral(column, designated)
-                          : new WallClock(column, designated);
-                  case FLOAT, DOUBLE -> new Floating(column);
-                  case BOOLEAN -> new Truth(column);
-                  case SYMBOL, VARCHAR -> new Text(column);
-                  case UUID, IPV4, CHAR -> new Formatted(column);
-                  case GEOHASH -> new Conditions(column);
-                  default -> null;
-                });
+        .map(type ->
+            switch (type.type()) {
+              case BYTE, SHORT, INT, LONG, DECIMAL64, DECIMAL128 -> new Integral(column, false);
+              case DATE, TIMESTAMP, TIMESTAMP_NANOS ->
+                  column.keepsOrder()
+                      ? new Integral(column, designated)
+                      : new WallClock(column, designated);
+              case FLOAT, DOUBLE -> new Floating(column);
+              case BOOLEAN -> new Truth(column);
+              case SYMBOL, VARCHAR -> new Text(column);
+              case UUID, IPV4, CHAR -> new Formatted(column);
+              case GEOHASH -> new Conditions(column);
+              default -> null;
+            });
   }
 
   public Translation isNull() {

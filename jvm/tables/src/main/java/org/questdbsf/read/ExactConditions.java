@@ -98,9 +98,8 @@ public final class ExactConditions extends Conditions {
   private Optional<Translation> inline(
       List<Object> values, Function<List<Object>, Translation> condition) {
     return Optional.of(condition.apply(values))
-        .filter(
-            made ->
-                values.size() <= MAX_COMPARED || (made.exact() && lists.fitsInline(made.sql())));
+        .filter(made ->
+            values.size() <= MAX_COMPARED || (made.exact() && lists.fitsInline(made.sql())));
   }
 
   private Optional<String> lookup(List<Object> values) {

@@ -40,16 +40,15 @@ final class ReadGuard {
     boolean mayBeEmptied = !hasCheckedViews && views.stream().anyMatch(floors::hasMoved);
     boolean checksViews = !views.isEmpty() && (awaitsViews || mayBeEmptied);
     if (checksViews) {
-      server.run(
-          (sql, host) -> {
-            SourceWait wait = new SourceWait(sql, host, cancellation);
-            if (awaitsViews) {
-              wait.await(views);
-            } else {
-              wait.awaitRefill(views);
-            }
-            return null;
-          });
+      server.run((sql, host) -> {
+        SourceWait wait = new SourceWait(sql, host, cancellation);
+        if (awaitsViews) {
+          wait.await(views);
+        } else {
+          wait.awaitRefill(views);
+        }
+        return null;
+      });
       hasCheckedViews = true;
       awaitsViews = false;
     }

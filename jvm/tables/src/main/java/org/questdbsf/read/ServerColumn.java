@@ -70,10 +70,8 @@ public interface ServerColumn {
             + " query; see `questdb-sf manual reading`.";
     return type()
         .map(type -> type.type() == QwpType.IPV4 ? ColumnType.of(QwpType.VARCHAR) : type)
-        .orElseThrow(
-            () ->
-                new SfException(
-                    ErrorCode.TYPE_UNSUPPORTED, message.formatted(name(), serverType())));
+        .orElseThrow(() ->
+            new SfException(ErrorCode.TYPE_UNSUPPORTED, message.formatted(name(), serverType())));
   }
 
   /** The column in a select list, in a form that a server sends correctly. */

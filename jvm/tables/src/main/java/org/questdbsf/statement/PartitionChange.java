@@ -112,13 +112,12 @@ record PartitionChange(String table, Action action, List<String> list, String co
     return Arrays.stream(Action.values())
         .filter(action -> action.name().replace('_', ' ').equalsIgnoreCase(words))
         .findFirst()
-        .map(
-            action ->
-                new PartitionChange(
-                    statement.target().tables().get(0),
-                    action,
-                    list,
-                    statement.condition().orElse(null)));
+        .map(action ->
+            new PartitionChange(
+                statement.target().tables().get(0),
+                action,
+                list,
+                statement.condition().orElse(null)));
   }
 
   /**

@@ -88,20 +88,19 @@ public final class StatementRun {
     StatementViews views = new StatementViews(statement, warnings);
     StatementSources sources = new StatementSources(statement, warnings);
     Answer answer =
-        primary.run(
-            (patient, host) -> {
-              if (waitsForWal) {
-                sources.await(patient, host, views);
-              }
-              new StatementHazards(statement, patient, host, warnings).check();
-              views.check(servers.sql(), host, servers.config().allowed());
-              Answer sent = send(host);
-              while (sources.mustRepeat(patient, host, sent.result)) {
-                sources.await(patient, host, views);
-                sent = send(host);
-              }
-              return sent;
-            });
+        primary.run((patient, host) -> {
+          if (waitsForWal) {
+            sources.await(patient, host, views);
+          }
+          new StatementHazards(statement, patient, host, warnings).check();
+          views.check(servers.sql(), host, servers.config().allowed());
+          Answer sent = send(host);
+          while (sources.mustRepeat(patient, host, sent.result)) {
+            sources.await(patient, host, views);
+            sent = send(host);
+          }
+          return sent;
+        });
     boolean isApplied = true;
     for (LoggedChange change : answer.changes) {
       isApplied &= awaitApplied(answer, change);
@@ -195,13 +194,12 @@ public final class StatementRun {
           servers
               .only(answer.host)
               .tables()
-              .run(
-                  (sql, on) ->
-                      change.await(
-                          sql,
-                          answer.result.updated(),
-                          servers.silenceMillis(),
-                          text -> clean(text, on)));
+              .run((sql, on) ->
+                  change.await(
+                      sql,
+                      answer.result.updated(),
+                      servers.silenceMillis(),
+                      text -> clean(text, on)));
     } catch (SfException e) {
       if (e.getCause() instanceof SqlFailure cause && cause.isDenied()) {
         return false;

@@ -346,11 +346,10 @@ final class StatementText {
             && tokens.subList(1, last).stream().allMatch(token -> token.depth > 0);
     return (enclosed ? tokens.subList(1, last) : tokens)
         .stream()
-            .map(
-                token ->
-                    token.text.startsWith("'") || token.text.matches("\\d+M")
-                        ? token.text
-                        : token.unquoted().toLowerCase(Locale.ROOT))
+            .map(token ->
+                token.text.startsWith("'") || token.text.matches("\\d+M")
+                    ? token.text
+                    : token.unquoted().toLowerCase(Locale.ROOT))
             .toList();
   }
 

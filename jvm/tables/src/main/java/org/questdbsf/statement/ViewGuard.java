@@ -77,11 +77,10 @@ public final class ViewGuard {
   public static Runnable check(
       String statement, ServerTables server, Allowed allowed, Consumer<Warning> warnings) {
     StatementViews views = new StatementViews(new StatementText(statement), warnings);
-    return server.run(
-        (sql, host) -> {
-          views.check(sql, host, allowed);
-          return () -> views.after(sql, host, /* waits= */ true);
-        });
+    return server.run((sql, host) -> {
+      views.check(sql, host, allowed);
+      return () -> views.after(sql, host, /* waits= */ true);
+    });
   }
 
   /**

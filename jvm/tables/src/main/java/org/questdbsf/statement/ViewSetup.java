@@ -106,11 +106,10 @@ public final class ViewSetup {
                     + " job's query, give the view a new name. The existing query is: %s")
                 .formatted(view.name, stored.sql().strip().replaceAll("\\s*\\n\\s*", " ")));
       } else if (found.isPresent() && !config.allowed().lifts(ErrorCode.VIEW_HISTORY_LOST)) {
-        server.run(
-            (sql, host) -> {
-              ShortTtl.checkView(sql, host, stored.name(), stored.base(), stored.sql());
-              return null;
-            });
+        server.run((sql, host) -> {
+          ShortTtl.checkView(sql, host, stored.name(), stored.base(), stored.sql());
+          return null;
+        });
       }
     }
   }

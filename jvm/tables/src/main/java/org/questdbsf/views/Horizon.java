@@ -91,17 +91,16 @@ record Horizon(
             .map(History::end);
     return base.keptFrom(newest, view.listedAt().plus(age))
         .filter(kept -> bucket.isBefore(kept) && historyEnd.filter(kept::isBefore).isEmpty())
-        .map(
-            kept ->
-                new Warning(
-                    WarningCode.VIEW_ROWS_LOST,
-                    ("Materialized view '%s' may have wrong aggregates in the buckets that begin"
-                         + " from %s to before %s. This write has rows for them, and QuestDB"
-                         + " computes them without the rows that the TTL of '%s' has removed by"
-                         + " then. A stream reports this only once. Give the base a longer TTL in"
-                         + " advance (at least %s), or filter out late rows of that age. For a"
-                         + " backlog, load it in full before you set the TTL.")
-                        .formatted(view.name(), bucket, kept, view.base(), ShortTtl.SAFE_TTL)))
+        .map(kept ->
+            new Warning(
+                WarningCode.VIEW_ROWS_LOST,
+                ("Materialized view '%s' may have wrong aggregates in the buckets that begin"
+                        + " from %s to before %s. This write has rows for them, and QuestDB"
+                        + " computes them without the rows that the TTL of '%s' has removed by"
+                        + " then. A stream reports this only once. Give the base a longer TTL in"
+                        + " advance (at least %s), or filter out late rows of that age. For a"
+                        + " backlog, load it in full before you set the TTL.")
+                    .formatted(view.name(), bucket, kept, view.base(), ShortTtl.SAFE_TTL)))
         .or(() -> historyEnd.map(end -> historyWarning(bucket, end)));
   }
 

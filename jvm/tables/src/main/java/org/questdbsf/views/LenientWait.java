@@ -47,8 +47,7 @@ public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<Warning> warn
       ViewList views, Collection<String> names, BooleanSupplier isTimeOver)
       throws SqlFailure, InterruptedException {
     return new CatchUp(sql, host, views, names)
-        .await(
-            (positions, idle) ->
-                idle.millis() >= ServerTables.TIMEOUT_MILLIS || isTimeOver.getAsBoolean());
+        .await((positions, idle) ->
+            idle.millis() >= ServerTables.TIMEOUT_MILLIS || isTimeOver.getAsBoolean());
   }
 }

@@ -58,8 +58,7 @@ class QueryTextTest {
             "WITH w AS (a WHERE k IN (b)) w UNION ALL c", "with,a,b,w,c",
             "a WHERE k IN ('b', 'c')", "a",
             "DECLARE @t := trades SELECT price FROM @t", "declare,trades")
-        .forEach(
-            (text, tables) ->
-                assertEquals(tables, String.join(",", QueryText.of(text).tables()), text));
+        .forEach((text, tables) ->
+            assertEquals(tables, String.join(",", QueryText.of(text).tables()), text));
   }
 }

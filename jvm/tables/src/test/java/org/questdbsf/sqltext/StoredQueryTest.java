@@ -9,9 +9,8 @@ import org.junit.jupiter.api.Test;
 
 class StoredQueryTest {
   private static void assertTables(Map<String, String> tablesByQuery) {
-    tablesByQuery.forEach(
-        (text, tables) ->
-            assertEquals(tables, String.join(",", StoredQuery.of(text).tables()), text));
+    tablesByQuery.forEach((text, tables) ->
+        assertEquals(tables, String.join(",", StoredQuery.of(text).tables()), text));
   }
 
   @Test

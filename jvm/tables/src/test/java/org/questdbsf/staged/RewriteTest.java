@@ -271,11 +271,10 @@ class RewriteTest extends WithMeters {
     for (int day = 10; day < 13; day++) {
       String first = "2026-01-%sT23:00".formatted(day);
       TimeRanges times = times(first + ":00Z", "2026-01-%sT23:00:00Z".formatted(day + 1));
-      jobs.add(
-          () -> {
-            commit(prepared(new Replaced.Times(times)), first, 24, "a", 2);
-            return null;
-          });
+      jobs.add(() -> {
+        commit(prepared(new Replaced.Times(times)), first, 24, "a", 2);
+        return null;
+      });
     }
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
@@ -293,11 +292,9 @@ class RewriteTest extends WithMeters {
   void batchesHaveAFewPartitionsAndBeginWithTheNewest() {
     List<TimeRanges> days =
         LongStream.range(0, 1000)
-            .mapToObj(
-                day ->
-                    TimeRanges.of(
-                        Instant.ofEpochSecond(day * 86_400),
-                        Instant.ofEpochSecond((day + 1) * 86_400)))
+            .mapToObj(day ->
+                TimeRanges.of(
+                    Instant.ofEpochSecond(day * 86_400), Instant.ofEpochSecond((day + 1) * 86_400)))
             .toList();
     List<TimeRanges> batches = new Rewrite(days, TimeRanges.none()).batches(day -> 1);
     assertEquals(TimeRanges.union(days.subList(968, 1000)), batches.get(0));

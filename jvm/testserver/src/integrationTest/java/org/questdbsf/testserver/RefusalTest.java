@@ -219,24 +219,22 @@ class RefusalTest extends WithSharedServer {
   void connectionsMayAddTheSameColumnsAtOnce() {
     List<CompletableFuture<Integer>> all =
         IntStream.range(0, 8)
-            .mapToObj(
-                n ->
-                    CompletableFuture.supplyAsync(
-                        () -> {
-                          try {
-                            return send(Messages.of(
-                                    "racing",
-                                    block -> {
-                                      for (int c = 0; c < 10; c++) {
-                                        block.column("c" + c, QwpType.LONG).putLong(n);
-                                      }
-                                      block.endRow();
-                                    }))
-                                .status();
-                          } catch (IOException e) {
-                            throw new java.io.UncheckedIOException(e);
-                          }
-                        }))
+            .mapToObj(n ->
+                CompletableFuture.supplyAsync(() -> {
+                  try {
+                    return send(Messages.of(
+                            "racing",
+                            block -> {
+                              for (int c = 0; c < 10; c++) {
+                                block.column("c" + c, QwpType.LONG).putLong(n);
+                              }
+                              block.endRow();
+                            }))
+                        .status();
+                  } catch (IOException e) {
+                    throw new java.io.UncheckedIOException(e);
+                  }
+                }))
             .toList();
     all.forEach(status -> assertEquals(0, status.join()));
     server.awaitRows("racing", 8);

@@ -71,26 +71,24 @@ final class Backend extends ChannelInboundHandlerAdapter {
       settings = !head && request.uri().matches("/settings(\\?.*)?") ? new StringBuilder() : null;
     }
     boolean last = piece instanceof LastHttpContent;
-    connected.addListener(
-        done -> {
-          if (!done.isSuccess()) {
-            ReferenceCountUtil.release(piece);
-            client.close();
-            return;
-          }
-          channel()
-              .writeAndFlush(piece)
-              .addListener(
-                  sent -> {
-                    if (!sent.isSuccess()) {
-                      client.close();
-                    } else if (last) {
-                      channel().read();
-                    } else {
-                      client.read();
-                    }
-                  });
-        });
+    connected.addListener(done -> {
+      if (!done.isSuccess()) {
+        ReferenceCountUtil.release(piece);
+        client.close();
+        return;
+      }
+      channel()
+          .writeAndFlush(piece)
+          .addListener(sent -> {
+            if (!sent.isSuccess()) {
+              client.close();
+            } else if (last) {
+              channel().read();
+            } else {
+              client.read();
+            }
+          });
+    });
   }
 
   /** Called when the client disconnects or upgrades to WebSocket. */
@@ -113,16 +111,15 @@ final class Backend extends ChannelInboundHandlerAdapter {
     boolean last = piece instanceof LastHttpContent;
     client
         .writeAndFlush(settings == null ? piece : withIdentity(piece))
-        .addListener(
-            sent -> {
-              if (!sent.isSuccess() || last && !keepClient) {
-                client.close();
-              } else if (last) {
-                client.read();
-              } else {
-                ctx.read();
-              }
-            });
+        .addListener(sent -> {
+          if (!sent.isSuccess() || last && !keepClient) {
+            client.close();
+          } else if (last) {
+            client.read();
+          } else {
+            ctx.read();
+          }
+        });
   }
 
   /** Holds the body back until it is whole. Latin-1 leaves all other bytes as they are. */

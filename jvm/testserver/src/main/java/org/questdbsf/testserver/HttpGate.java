@@ -182,14 +182,13 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
     boolean keep = response.status().code() == 200 && HttpUtil.isKeepAlive(request);
     HttpUtil.setKeepAlive(response, keep);
     ctx.writeAndFlush(response)
-        .addListener(
-            written -> {
-              if (keep) {
-                ctx.read();
-              } else {
-                ctx.close();
-              }
-            });
+        .addListener(written -> {
+          if (keep) {
+            ctx.read();
+          } else {
+            ctx.close();
+          }
+        });
   }
 
   private void releaseBody() {

@@ -132,41 +132,38 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
   public void pong(byte[] payload) {
     context
         .executor()
-        .execute(
-            () -> {
-              WebSocketFrame pong = new PongWebSocketFrame(Unpooled.wrappedBuffer(payload));
-              if (script.isSilent()) {
-                enqueue(pong, false, Tally.NONE);
-              } else {
-                context.writeAndFlush(pong);
-              }
-            });
+        .execute(() -> {
+          WebSocketFrame pong = new PongWebSocketFrame(Unpooled.wrappedBuffer(payload));
+          if (script.isSilent()) {
+            enqueue(pong, false, Tally.NONE);
+          } else {
+            context.writeAndFlush(pong);
+          }
+        });
   }
 
   @Override
   public void close(int code, String reason) {
     context
         .executor()
-        .execute(
-            () ->
-                enqueue(
-                    code == NO_FRAME
-                        ? Unpooled.EMPTY_BUFFER
-                        : new CloseWebSocketFrame(true, 0, code, shortened(reason)),
-                    true,
-                    Tally.NONE));
+        .execute(() ->
+            enqueue(
+                code == NO_FRAME
+                    ? Unpooled.EMPTY_BUFFER
+                    : new CloseWebSocketFrame(true, 0, code, shortened(reason)),
+                true,
+                Tally.NONE));
   }
 
   @Override
   public void reset() {
     context
         .executor()
-        .execute(
-            () -> {
-              context.channel().config().setOption(ChannelOption.SO_LINGER, 0);
-              // Close from the pipeline's head, so that neither TLS nor WebSocket sends a close.
-              context.pipeline().firstContext().close();
-            });
+        .execute(() -> {
+          context.channel().config().setOption(ChannelOption.SO_LINGER, 0);
+          // Close from the pipeline's head, so that neither TLS nor WebSocket sends a close.
+          context.pipeline().firstContext().close();
+        });
   }
 
   @Override
@@ -233,16 +230,15 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
     closing = true;
     context
         .write(frame)
-        .addListener(
-            written -> {
-              if (peerClosed) {
-                context.close();
-              } else {
-                ((DuplexChannel) context.channel()).shutdownOutput();
-                context
-                    .executor()
-                    .schedule(() -> context.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
-              }
-            });
+        .addListener(written -> {
+          if (peerClosed) {
+            context.close();
+          } else {
+            ((DuplexChannel) context.channel()).shutdownOutput();
+            context
+                .executor()
+                .schedule(() -> context.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
+          }
+        });
   }
 }

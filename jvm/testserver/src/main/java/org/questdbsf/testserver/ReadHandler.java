@@ -108,13 +108,10 @@ final class ReadHandler extends SimpleChannelInboundHandler<ClientFrame> {
     cut = true;
     context
         .writeAndFlush(Unpooled.EMPTY_BUFFER)
-        .addListener(
-            written -> {
-              ((DuplexChannel) context.channel()).shutdownOutput();
-              context
-                  .executor()
-                  .schedule(() -> context.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
-            });
+        .addListener(written -> {
+          ((DuplexChannel) context.channel()).shutdownOutput();
+          context.executor().schedule(() -> context.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
+        });
   }
 
   private void scriptChanged() {
@@ -180,15 +177,14 @@ final class ReadHandler extends SimpleChannelInboundHandler<ClientFrame> {
         () -> query.stop(ReadFrames.LIMIT, "timeout, query aborted [timeout=" + millis + "ms]");
     Future<?> timer = context.executor().schedule(expire, millis, TimeUnit.MILLISECONDS);
     port.executor()
-        .execute(
-            () -> {
-              try {
-                ByteBuf last = query.run(symbols);
-                context.executor().execute(() -> finish(last));
-              } finally {
-                timer.cancel(false);
-              }
-            });
+        .execute(() -> {
+          try {
+            ByteBuf last = query.run(symbols);
+            context.executor().execute(() -> finish(last));
+          } finally {
+            timer.cancel(false);
+          }
+        });
   }
 
   /** Runs on the event loop, so that the next request finds the connection free. */

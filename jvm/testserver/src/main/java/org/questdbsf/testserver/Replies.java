@@ -48,11 +48,10 @@ final class Replies {
 
   private static byte[] putTables(ByteBuffer out, Map<String, Long> tables) {
     out.putShort((short) tables.size());
-    tables.forEach(
-        (name, seqTxn) -> {
-          byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
-          out.putShort((short) utf8.length).put(utf8).putLong(seqTxn);
-        });
+    tables.forEach((name, seqTxn) -> {
+      byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
+      out.putShort((short) utf8.length).put(utf8).putLong(seqTxn);
+    });
     return out.array();
   }
 

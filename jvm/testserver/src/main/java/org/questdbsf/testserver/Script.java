@@ -98,12 +98,11 @@ public final class Script {
 
   /** Like {@link #refuse(int, Map)}, but only for {@code times} upgrades (null for all). */
   public Script refuse(int status, Map<String, String> headers, Integer times) {
-    return change(
-        () -> {
-          refuseStatus = status;
-          refuseHeaders = headers == null ? Map.of() : Map.copyOf(headers);
-          refuseTimes = times;
-        });
+    return change(() -> {
+      refuseStatus = status;
+      refuseHeaders = headers == null ? Map.of() : Map.copyOf(headers);
+      refuseTimes = times;
+    });
   }
 
   /** Sets the role in X-QuestDB-Role and in SERVER_INFO. Null omits the header. */
@@ -116,11 +115,10 @@ public final class Script {
    * 1009. 0 uses the default cap without advertising it.
    */
   public Script maxBatchBytes(int bytes) {
-    return change(
-        () -> {
-          maxBatchBytes = bytes == 0 ? DEFAULT_MAX_BATCH_BYTES : bytes;
-          advertiseMaxBatch = bytes != 0;
-        });
+    return change(() -> {
+      maxBatchBytes = bytes == 0 ? DEFAULT_MAX_BATCH_BYTES : bytes;
+      advertiseMaxBatch = bytes != 0;
+    });
   }
 
   /** Grants requests for durable acks. By default they are ignored, as in open-source QuestDB. */

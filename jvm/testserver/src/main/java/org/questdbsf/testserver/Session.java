@@ -84,66 +84,60 @@ final class Session {
     if (queuedBytes.addAndGet(bytes.length) > QUEUE_HIGH_BYTES) {
       output.reading(false);
     }
-    post(
-        () -> {
-          handle(bytes);
-          if (queuedBytes.addAndGet(-bytes.length) < QUEUE_LOW_BYTES) {
-            output.reading(true);
-          }
-        });
+    post(() -> {
+      handle(bytes);
+      if (queuedBytes.addAndGet(-bytes.length) < QUEUE_LOW_BYTES) {
+        output.reading(true);
+      }
+    });
   }
 
   /** Called when all available input has been read. */
   void endOfRead() {
-    post(
-        () -> {
-          // What arrived while a real server was busy would all come in its next read.
-          if (batch.messages().isEmpty() || queuedBytes.get() == 0) {
-            applyBatch();
-            acknowledge(false);
-          }
-        });
+    post(() -> {
+      // What arrived while a real server was busy would all come in its next read.
+      if (batch.messages().isEmpty() || queuedBytes.get() == 0) {
+        applyBatch();
+        acknowledge(false);
+      }
+    });
   }
 
   /** Handles a PING: sends the pending ack, then the PONG. */
   void ping(byte[] payload) {
-    post(
-        () -> {
-          counters.pings.incrementAndGet();
-          applyBatch();
-          acknowledge(true);
-          output.pong(payload);
-        });
+    post(() -> {
+      counters.pings.incrementAndGet();
+      applyBatch();
+      acknowledge(true);
+      output.pong(payload);
+    });
   }
 
   /** Closes the connection after the client's CLOSE or a protocol violation. */
   void close(int code, String reason) {
-    post(
-        () -> {
-          applyBatch();
-          acknowledge(true);
-          output.close(code, reason);
-          ended = true;
-        });
+    post(() -> {
+      applyBatch();
+      acknowledge(true);
+      output.close(code, reason);
+      ended = true;
+    });
   }
 
   /** Called when the connection has closed. */
   void gone() {
-    post(
-        () -> {
-          ended = true;
-          counters.abandoned(unackedRows.getAndSet(0));
-          applier.close();
-        });
+    post(() -> {
+      ended = true;
+      counters.abandoned(unackedRows.getAndSet(0));
+      applier.close();
+    });
   }
 
   /** Called when the connection opens and whenever the script changes. */
   void scriptChanged() {
-    post(
-        () -> {
-          acknowledge(script.ackEvery() == 0);
-          cutIfDue();
-        });
+    post(() -> {
+      acknowledge(script.ackEvery() == 0);
+      cutIfDue();
+    });
   }
 
   /** Called from any thread just before an ack is sent. */
@@ -253,11 +247,10 @@ final class Session {
     boolean closesGroup = group.messages() > 0;
     Set<String> done = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     try {
-      applier.commit(
-          (table, txn) -> {
-            pendingTables.put(table, txn);
-            done.add(table);
-          });
+      applier.commit((table, txn) -> {
+        pendingTables.put(table, txn);
+        done.add(table);
+      });
     } catch (RefusedException e) {
       messages.stream()
           .limit(messages.size() - 1L)

@@ -143,10 +143,9 @@ public final class TestServer implements AutoCloseable {
     Map<String, Object> tables = new LinkedHashMap<>();
     counterFile
         .tables()
-        .forEach(
-            (table, rows) ->
-                tables.put(
-                    table, Map.of("rows_received", rows.received(), "rows_acked", rows.acked())));
+        .forEach((table, rows) ->
+            tables.put(
+                table, Map.of("rows_received", rows.received(), "rows_acked", rows.acked())));
     json.put("tables", tables);
     return json;
   }

@@ -136,17 +136,16 @@ final class Upgrade {
     full.headers().set(request.headers());
     handshaker
         .handshake(ctx.channel(), full, answer, ctx.newPromise())
-        .addListener(
-            done -> {
-              full.release();
-              if (!done.isSuccess()) {
-                ctx.close();
-              } else if (reads) {
-                serveReads();
-              } else {
-                speakQwp(durable);
-              }
-            });
+        .addListener(done -> {
+          full.release();
+          if (!done.isSuccess()) {
+            ctx.close();
+          } else if (reads) {
+            serveReads();
+          } else {
+            speakQwp(durable);
+          }
+        });
   }
 
   private void serveReads() {

@@ -217,11 +217,10 @@ public final class ScaleBench {
   /** A sender whose connection is never admitted, so its frames stay in the slot. */
   private Sender heldBack(Meter meter) throws InterruptedException {
     return builder(meter, slot("full") + "initial_connect_retry=async;")
-        .admission(
-            (endpoint, lostAt, notices) -> {
-              new CountDownLatch(1).await();
-              return TableWatch.NONE;
-            })
+        .admission((endpoint, lostAt, notices) -> {
+          new CountDownLatch(1).await();
+          return TableWatch.NONE;
+        })
         .build();
   }
 

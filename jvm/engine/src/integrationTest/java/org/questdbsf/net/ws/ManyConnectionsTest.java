@@ -28,23 +28,21 @@ class ManyConnectionsTest {
   @Test
   void gainNoThreadAndNoDescriptor() throws Exception {
     try (RawServer server =
-            new RawServer(
-                peer -> {
-                  String path = peer.readRequest().header("X-QWP-Client-Id");
-                  switch (Integer.parseInt(path) % 5) {
-                    case 0 -> peer.write("HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n");
-                    case 1 -> peer.reset();
-                    default -> peer.write("HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n");
-                  }
-                });
+            new RawServer(peer -> {
+              String path = peer.readRequest().header("X-QWP-Client-Id");
+              switch (Integer.parseInt(path) % 5) {
+                case 0 -> peer.write("HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n");
+                case 1 -> peer.reset();
+                default -> peer.write("HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n");
+              }
+            });
         RawServer good =
-            new RawServer(
-                peer -> {
-                  peer.upgrade();
-                  while (peer.readFrame() != null) {
-                    continue;
-                  }
-                })) {
+            new RawServer(peer -> {
+              peer.upgrade();
+              while (peer.readFrame() != null) {
+                continue;
+              }
+            })) {
       connect(server, good, WARM_UP);
       int threads = settled(ManyConnectionsTest::threads, 0);
       int descriptors = settled(ManyConnectionsTest::descriptors, 0);

@@ -348,12 +348,11 @@ class TlsTest {
   @Test
   void boundsAHandshakeThatNeverEnds() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              while (peer.readByte() >= 0) {
-                continue;
-              }
-            })) {
+        new RawServer(peer -> {
+          while (peer.readByte() >= 0) {
+            continue;
+          }
+        })) {
       Endpoint e = server.endpoint();
       ConnectSettings s =
           new ConnectSettings(

@@ -63,9 +63,8 @@ final class AckTracker {
     this.refusals = refusals;
     this.activity = context.parts.server().part(TableActivity.class, TableActivity::new);
     this.durable = link.durable();
-    audit.onCommit(
-        (table, transaction, rows, now) ->
-            tables.committed(table, transaction, rows, inFlight.fsnOf(audit.answered()), now));
+    audit.onCommit((table, transaction, rows, now) ->
+        tables.committed(table, transaction, rows, inFlight.fsnOf(audit.answered()), now));
     // In durable mode the audit gets no table identities. A lookup could not explain a shortfall
     // there, because SQL cannot say which transaction must become durable.
     audit.begin(

@@ -331,14 +331,13 @@ public final class Slot implements AutoCloseable {
       LOG.debug("slot {}: {}; trying again later", directory, e.getMessage());
     }
     deferred.put(file, write);
-    ring.defer(
-        () -> {
-          correct();
-          for (Map.Entry<String, DiskWork> next : Map.copyOf(deferred).entrySet()) {
-            next.getValue().run();
-            deferred.remove(next.getKey(), next.getValue());
-          }
-        });
+    ring.defer(() -> {
+      correct();
+      for (Map.Entry<String, DiskWork> next : Map.copyOf(deferred).entrySet()) {
+        next.getValue().run();
+        deferred.remove(next.getKey(), next.getValue());
+      }
+    });
   }
 
   /** Writes and forces {@code .failed}. Adopters skip the slot until that file is deleted. */
@@ -358,16 +357,15 @@ public final class Slot implements AutoCloseable {
   public void noteOutage(Map<String, String> entries) {
     outage = entries;
     submit(this::writeOutage)
-        .exceptionally(
-            e -> {
-              WarningLog.warn(
-                  LOG,
-                  WarningCode.SLOT_IO_FAILED,
-                  "slot {}: cannot record an outage: {}",
-                  directory,
-                  e.toString());
-              return null;
-            });
+        .exceptionally(e -> {
+          WarningLog.warn(
+              LOG,
+              WarningCode.SLOT_IO_FAILED,
+              "slot {}: cannot record an outage: {}",
+              directory,
+              e.toString());
+          return null;
+        });
   }
 
   /** Writes the latest entries, so the order of the background calls does not matter. */
@@ -496,11 +494,10 @@ public final class Slot implements AutoCloseable {
   }
 
   private CompletableFuture<Void> submit(DiskWork work) {
-    return keeper.submit(
-        () -> {
-          work.run();
-          return null;
-        });
+    return keeper.submit(() -> {
+      work.run();
+      return null;
+    });
   }
 
   /** Converts an error from opening, closing or changing a slot to an {@link SfException}. */

@@ -54,11 +54,10 @@ public record LockHolder(State state, OptionalLong pid) {
       return UNKNOWN;
     }
     return ProcessHandle.of(recordedPid.getAsLong())
-        .map(
-            running ->
-                running.info().startInstant().filter(recorded::isAfter).isPresent()
-                    ? process(running.pid())
-                    : UNKNOWN) // the pid may have been reused
+        .map(running ->
+            running.info().startInstant().filter(recorded::isAfter).isPresent()
+                ? process(running.pid())
+                : UNKNOWN) // the pid may have been reused
         .orElse(NONE);
   }
 }

@@ -124,14 +124,13 @@ public final class SegmentKeeper implements AutoCloseable {
   /** Runs potentially slow disk work on another thread. */
   public <T> CompletableFuture<T> submit(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    slotThreads.execute(
-        () -> {
-          try {
-            result.complete(work.call());
-          } catch (Throwable t) { // the waiting caller receives every failure
-            result.completeExceptionally(t);
-          }
-        });
+    slotThreads.execute(() -> {
+      try {
+        result.complete(work.call());
+      } catch (Throwable t) { // the waiting caller receives every failure
+        result.completeExceptionally(t);
+      }
+    });
     return result;
   }
 

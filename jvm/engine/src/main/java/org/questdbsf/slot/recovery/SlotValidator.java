@@ -263,10 +263,9 @@ final class SlotValidator {
         .manifest()
         .filter(
             m -> missing.isEmpty() && !isDrained(m) && m.active() >= first && !begins(m.active()))
-        .ifPresent(
-            m ->
-                reportMissing(
-                    first, m.active(), "and any later ones were not forced to disk, and are lost"));
+        .ifPresent(m ->
+            reportMissing(
+                first, m.active(), "and any later ones were not forced to disk, and are lost"));
   }
 
   /**

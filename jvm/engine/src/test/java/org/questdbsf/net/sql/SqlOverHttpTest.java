@@ -173,11 +173,10 @@ class SqlOverHttpTest {
     for (int i = 0; i < answers.length; i++) {
       String answer = answers[i];
       SqlFailure failure =
-          failureOf(
-              peer -> {
-                peer.readRequest();
-                peer.write(answer); // as latin-1: the last is not UTF-8
-              });
+          failureOf(peer -> {
+            peer.readRequest();
+            peer.write(answer); // as latin-1: the last is not UTF-8
+          });
       assertEquals(200, failure.httpStatus(), answer);
       assertTrue(failure.getMessage().contains("cannot be read"), failure.getMessage());
     }
@@ -186,20 +185,19 @@ class SqlOverHttpTest {
   @Test
   void boundsTheSizeOfAnAnswer() throws Exception {
     SqlFailure failure =
-        failureOf(
-            peer -> {
-              peer.readRequest();
-              peer.write("HTTP/1.1 200 OK\r\n\r\n");
-              byte[] spaces = new byte[1 << 20];
-              try {
-                for (int i = 0; i < 64; i++) {
-                  peer.write(spaces);
-                }
-              } catch (java.net.SocketException e) {
-                return; // the client has gone, as it should
-              }
-              peer.endedByFin();
-            });
+        failureOf(peer -> {
+          peer.readRequest();
+          peer.write("HTTP/1.1 200 OK\r\n\r\n");
+          byte[] spaces = new byte[1 << 20];
+          try {
+            for (int i = 0; i < 64; i++) {
+              peer.write(spaces);
+            }
+          } catch (java.net.SocketException e) {
+            return; // the client has gone, as it should
+          }
+          peer.endedByFin();
+        });
     assertTrue(failure.getMessage().contains("larger than"), failure.getMessage());
   }
 
@@ -230,24 +228,22 @@ class SqlOverHttpTest {
   void anInterruptEndsTheWait() throws Exception {
     CountDownLatch asked = new CountDownLatch(1);
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.readRequest();
-              asked.countDown();
-              peer.endedByFin();
-            })) {
+        new RawServer(peer -> {
+          peer.readRequest();
+          asked.countDown();
+          peer.endedByFin();
+        })) {
       Endpoint e = server.endpoint();
       AtomicReference<Throwable> thrown = new AtomicReference<>();
       Thread asker =
-          new Thread(
-              () -> {
-                try {
-                  new SqlOverHttp(settings(e, Credentials.NONE, 10 * PATIENCE_MILLIS))
-                      .query(e, "select 1");
-                } catch (Throwable t) {
-                  thrown.set(t);
-                }
-              });
+          new Thread(() -> {
+            try {
+              new SqlOverHttp(settings(e, Credentials.NONE, 10 * PATIENCE_MILLIS))
+                  .query(e, "select 1");
+            } catch (Throwable t) {
+              thrown.set(t);
+            }
+          });
       asker.start();
       assertTrue(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
       asker.interrupt();

@@ -28,30 +28,29 @@ class BackPressureTest {
     Semaphore go = new Semaphore(0);
     RecordedEvents events = new RecordedEvents();
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.socket.setReceiveBufferSize(64 << 10);
-              peer.upgrade();
-              long next = 0;
-              int read = 0;
-              Frame frame = peer.readFrame();
-              while (frame != null && frame.opcode() == 2) {
-                ByteBuffer b = ByteBuffer.wrap(frame.payload());
-                assertEquals(next++, b.getLong(), "seed " + seed);
-                int crc = b.getInt();
-                CRC32C sum = new CRC32C();
-                sum.update(b);
-                assertEquals((int) sum.getValue(), crc, "seed " + seed);
-                read += frame.payload().length;
-                if (read >= STEP_BYTES) {
-                  read = 0; // stands still until the sender has to
-                  assertTrue(go.tryAcquire(20, TimeUnit.SECONDS), "seed " + seed);
-                }
-                frame = peer.readFrame();
-              }
-              peer.reply(RawServer.ok(next - 1));
-              peer.close(1000, "");
-            })) {
+        new RawServer(peer -> {
+          peer.socket.setReceiveBufferSize(64 << 10);
+          peer.upgrade();
+          long next = 0;
+          int read = 0;
+          Frame frame = peer.readFrame();
+          while (frame != null && frame.opcode() == 2) {
+            ByteBuffer b = ByteBuffer.wrap(frame.payload());
+            assertEquals(next++, b.getLong(), "seed " + seed);
+            int crc = b.getInt();
+            CRC32C sum = new CRC32C();
+            sum.update(b);
+            assertEquals((int) sum.getValue(), crc, "seed " + seed);
+            read += frame.payload().length;
+            if (read >= STEP_BYTES) {
+              read = 0; // stands still until the sender has to
+              assertTrue(go.tryAcquire(20, TimeUnit.SECONDS), "seed " + seed);
+            }
+            frame = peer.readFrame();
+          }
+          peer.reply(RawServer.ok(next - 1));
+          peer.close(1000, "");
+        })) {
       Endpoint e = server.endpoint();
       QwpConnection c = QwpConnection.open(e, QwpConnectionTest.settings(e), events);
       Random random = new Random(seed);
@@ -96,16 +95,15 @@ class BackPressureTest {
     Semaphore lie = new Semaphore(0);
     CountDownLatch done = new CountDownLatch(1);
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.socket.setReceiveBufferSize(64 << 10);
-              peer.upgrade();
-              peer.readFrame();
-              peer.reply(RawServer.ok(0));
-              assertTrue(lie.tryAcquire(20, TimeUnit.SECONDS));
-              peer.reply(RawServer.ok(lie.drainPermits()));
-              done.await(20, TimeUnit.SECONDS);
-            })) {
+        new RawServer(peer -> {
+          peer.socket.setReceiveBufferSize(64 << 10);
+          peer.upgrade();
+          peer.readFrame();
+          peer.reply(RawServer.ok(0));
+          assertTrue(lie.tryAcquire(20, TimeUnit.SECONDS));
+          peer.reply(RawServer.ok(lie.drainPermits()));
+          done.await(20, TimeUnit.SECONDS);
+        })) {
       Endpoint e = server.endpoint();
       QwpConnection c = QwpConnection.open(e, QwpConnectionTest.settings(e), events);
       final int last = 31; // no system keeps 32 MB for a socket whose other end reads nothing
@@ -126,11 +124,10 @@ class BackPressureTest {
     RecordedEvents events = new RecordedEvents();
     CountDownLatch done = new CountDownLatch(1);
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              done.await(60, TimeUnit.SECONDS); // longer than the test may take
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          done.await(60, TimeUnit.SECONDS); // longer than the test may take
+        })) {
       Endpoint e = server.endpoint();
       QwpConnection c = QwpConnection.open(e, QwpConnectionTest.settings(e), events);
       int frames = 0;

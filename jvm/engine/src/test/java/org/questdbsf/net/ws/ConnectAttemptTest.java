@@ -63,13 +63,12 @@ class ConnectAttemptTest extends UpgradeFixture {
   void boundsTheWaitForASilentServer() throws Exception {
     CountDownLatch reset = new CountDownLatch(1);
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.readRequest();
-              if (!peer.endedByFin()) {
-                reset.countDown();
-              }
-            })) {
+        new RawServer(peer -> {
+          peer.readRequest();
+          if (!peer.endedByFin()) {
+            reset.countDown();
+          }
+        })) {
       Endpoint e = server.endpoint();
       long start = System.nanoTime();
       ConnectFailure failure =
@@ -117,11 +116,10 @@ class ConnectAttemptTest extends UpgradeFixture {
   void triesEveryAddressOfAName() throws Exception {
     // localhost may have ::1 as well, on which nothing listens
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          peer.readFrame();
+        })) {
       Endpoint e = new Endpoint("localhost", server.endpoint().port());
       QwpConnection.open(e, settings(e, Credentials.NONE, PATIENCE_MILLIS, false), events).close(0);
     }
@@ -132,25 +130,23 @@ class ConnectAttemptTest extends UpgradeFixture {
     CountDownLatch asked = new CountDownLatch(1);
     CountDownLatch gone = new CountDownLatch(1);
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.readRequest();
-              asked.countDown();
-              peer.endedByFin();
-              gone.countDown();
-            })) {
+        new RawServer(peer -> {
+          peer.readRequest();
+          asked.countDown();
+          peer.endedByFin();
+          gone.countDown();
+        })) {
       Endpoint e = server.endpoint();
       AtomicReference<Throwable> thrown = new AtomicReference<>();
       Thread opener =
-          new Thread(
-              () -> {
-                try {
-                  QwpConnection.open(
-                      e, settings(e, Credentials.NONE, 10 * PATIENCE_MILLIS, false), events);
-                } catch (Throwable t) {
-                  thrown.set(t);
-                }
-              });
+          new Thread(() -> {
+            try {
+              QwpConnection.open(
+                  e, settings(e, Credentials.NONE, 10 * PATIENCE_MILLIS, false), events);
+            } catch (Throwable t) {
+              thrown.set(t);
+            }
+          });
       opener.start();
       assertTrue(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
       opener.interrupt();
@@ -169,16 +165,15 @@ class ConnectAttemptTest extends UpgradeFixture {
     List<RecordedEvents> without = new ArrayList<>();
     int with = 0;
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              try {
-                peer.upgrade();
-                peer.close(1001, "");
-                peer.endedByFin();
-              } catch (IOException e) {
-                return; // interrupted and gone
-              }
-            })) {
+        new RawServer(peer -> {
+          try {
+            peer.upgrade();
+            peer.close(1001, "");
+            peer.endedByFin();
+          } catch (IOException e) {
+            return; // interrupted and gone
+          }
+        })) {
       Endpoint e = server.endpoint();
       ConnectSettings s = settings(e, Credentials.NONE, 60_000, false);
       for (int i = 0; i < 300; i++) {
@@ -186,14 +181,13 @@ class ConnectAttemptTest extends UpgradeFixture {
         Thread opener = Thread.currentThread();
         long pause = random.nextInt(i % 2 == 0 ? 300_000 : 1_500_000);
         Thread interrupter =
-            new Thread(
-                () -> {
-                  long until = System.nanoTime() + pause;
-                  while (System.nanoTime() < until) {
-                    Thread.onSpinWait();
-                  }
-                  opener.interrupt();
-                });
+            new Thread(() -> {
+              long until = System.nanoTime() + pause;
+              while (System.nanoTime() < until) {
+                Thread.onSpinWait();
+              }
+              opener.interrupt();
+            });
         interrupter.start();
         try {
           QwpConnection.open(e, s, mine);
@@ -257,11 +251,10 @@ class ConnectAttemptTest extends UpgradeFixture {
     BlockingQueue<String> seen = new LinkedBlockingQueue<>();
     AtomicInteger rotation = new AtomicInteger();
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              seen.add(peer.upgrade().header("Authorization"));
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          seen.add(peer.upgrade().header("Authorization"));
+          peer.readFrame();
+        })) {
       Endpoint e = server.endpoint();
       Credentials credentials = () -> Credentials.bearer("token" + rotation.incrementAndGet());
       for (int i = 1; i <= 2; i++) {

@@ -69,18 +69,17 @@ class FramesTest {
   @Test
   void takesFramesThatArriveWithThe101() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              ByteArrayOutputStream all = new ByteArrayOutputStream();
-              all.writeBytes(
-                  RawServer.switching(peer.readRequest()).getBytes(StandardCharsets.ISO_8859_1));
-              all.writeBytes(RawServer.frame(true, 2, RawServer.durable(new TableTxn("t", 7))));
-              all.writeBytes(RawServer.frame(true, 9, new byte[] {1}));
-              all.writeBytes(RawServer.frame(true, 2, RawServer.durable()));
-              peer.write(all.toByteArray());
-              assertEquals(10, peer.readFrame().opcode());
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          ByteArrayOutputStream all = new ByteArrayOutputStream();
+          all.writeBytes(
+              RawServer.switching(peer.readRequest()).getBytes(StandardCharsets.ISO_8859_1));
+          all.writeBytes(RawServer.frame(true, 2, RawServer.durable(new TableTxn("t", 7))));
+          all.writeBytes(RawServer.frame(true, 9, new byte[] {1}));
+          all.writeBytes(RawServer.frame(true, 2, RawServer.durable()));
+          peer.write(all.toByteArray());
+          assertEquals(10, peer.readFrame().opcode());
+          peer.readFrame();
+        })) {
       QwpConnection c = open(server);
       assertEquals(
           new ServerReply.DurableAck(false, List.of(new TableTxn("t", 7))), events.reply());
@@ -92,17 +91,16 @@ class FramesTest {
   @Test
   void joinsFragmentsAroundAPing() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              byte[] ok = RawServer.durable(new TableTxn("trades", 12));
-              peer.write(RawServer.frame(false, 2, Arrays.copyOfRange(ok, 0, 4)));
-              peer.write(RawServer.frame(false, 0, Arrays.copyOfRange(ok, 4, 9)));
-              peer.write(RawServer.frame(true, 9, "?".getBytes(StandardCharsets.UTF_8)));
-              assertEquals(10, peer.readFrame().opcode());
-              peer.write(RawServer.frame(true, 0, Arrays.copyOfRange(ok, 9, ok.length)));
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          byte[] ok = RawServer.durable(new TableTxn("trades", 12));
+          peer.write(RawServer.frame(false, 2, Arrays.copyOfRange(ok, 0, 4)));
+          peer.write(RawServer.frame(false, 0, Arrays.copyOfRange(ok, 4, 9)));
+          peer.write(RawServer.frame(true, 9, "?".getBytes(StandardCharsets.UTF_8)));
+          assertEquals(10, peer.readFrame().opcode());
+          peer.write(RawServer.frame(true, 0, Arrays.copyOfRange(ok, 9, ok.length)));
+          peer.readFrame();
+        })) {
       QwpConnection c = open(server);
       assertEquals(
           new ServerReply.DurableAck(false, List.of(new TableTxn("trades", 12))), events.reply());
@@ -113,14 +111,13 @@ class FramesTest {
   @Test
   void takesRepliesByteByByte() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              for (byte b : RawServer.frame(true, 2, RawServer.durable(new TableTxn("t", 1)))) {
-                peer.write(new byte[] {b});
-              }
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          for (byte b : RawServer.frame(true, 2, RawServer.durable(new TableTxn("t", 1)))) {
+            peer.write(new byte[] {b});
+          }
+          peer.readFrame();
+        })) {
       QwpConnection c = open(server);
       assertEquals(
           new ServerReply.DurableAck(false, List.of(new TableTxn("t", 1))), events.reply());
@@ -135,12 +132,11 @@ class FramesTest {
       tables[i] = new TableTxn("é".repeat(60) + i, i);
     }
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              peer.reply(RawServer.durable(tables));
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          peer.reply(RawServer.durable(tables));
+          peer.readFrame();
+        })) {
       QwpConnection c = open(server);
       assertEquals(new ServerReply.DurableAck(false, List.of(tables)), events.reply());
       c.close(0);
@@ -151,17 +147,16 @@ class FramesTest {
   void answersPingsAndHearsPongs() throws Exception {
     BlockingQueue<Frame> frames = new LinkedBlockingQueue<>();
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              peer.write(RawServer.frame(true, 9, new byte[] {4, 5, 6}));
-              frames.add(peer.readFrame());
-              Frame ping = peer.readFrame();
-              frames.add(ping);
-              peer.write(RawServer.frame(true, 10, ping.payload()));
-              peer.reply(RawServer.durable());
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          peer.write(RawServer.frame(true, 9, new byte[] {4, 5, 6}));
+          frames.add(peer.readFrame());
+          Frame ping = peer.readFrame();
+          frames.add(ping);
+          peer.write(RawServer.frame(true, 10, ping.payload()));
+          peer.reply(RawServer.durable());
+          peer.readFrame();
+        })) {
       QwpConnection c = open(server);
       Frame pong = frames.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
       assertEquals(10, pong.opcode());
@@ -181,27 +176,25 @@ class FramesTest {
   })
   void reportsAndEchoesCloseCodes(int code, boolean orderly) throws Exception {
     CloseInfo info =
-        endOf(
-            peer -> {
-              peer.upgrade();
-              peer.close(code, "because é");
-              Frame echo = peer.readFrame();
-              assertEquals(8, echo.opcode());
-              assertEquals(code, echo.closeCode());
-              assertNull(peer.readFrame(), "nothing follows the echo");
-            });
+        endOf(peer -> {
+          peer.upgrade();
+          peer.close(code, "because é");
+          Frame echo = peer.readFrame();
+          assertEquals(8, echo.opcode());
+          assertEquals(code, echo.closeCode());
+          assertNull(peer.readFrame(), "nothing follows the echo");
+        });
     assertEquals(new CloseInfo(code, "because é", null, orderly), info);
   }
 
   @Test
   void anEmptyCloseIsOrderly() throws Exception {
     CloseInfo info =
-        endOf(
-            peer -> {
-              peer.upgrade();
-              peer.write(RawServer.frame(true, 8, new byte[0]));
-              assertEquals(0, peer.readFrame().payload().length);
-            });
+        endOf(peer -> {
+          peer.upgrade();
+          peer.write(RawServer.frame(true, 8, new byte[0]));
+          assertEquals(0, peer.readFrame().payload().length);
+        });
     assertEquals(new CloseInfo(CloseInfo.NO_STATUS, "", null, true), info);
   }
 
@@ -217,11 +210,10 @@ class FramesTest {
   @Test
   void reportsARst() throws Exception {
     CloseInfo info =
-        endOf(
-            peer -> {
-              peer.upgrade();
-              peer.reset();
-            });
+        endOf(peer -> {
+          peer.upgrade();
+          peer.reset();
+        });
     assertEquals(CloseInfo.NONE, info.code());
     assertFalse(info.orderly());
     assertInstanceOf(IOException.class, info.cause());
@@ -243,19 +235,18 @@ class FramesTest {
       })
   void endsOnMalformedRepliesWith1002(String hex) throws Exception {
     CloseInfo info =
-        endOf(
-            peer -> {
-              peer.upgrade();
-              ByteArrayOutputStream all = new ByteArrayOutputStream();
-              all.writeBytes(RawServer.frame(true, 2, RawServer.durable()));
-              all.writeBytes(RawServer.frame(true, 2, HexFormat.of().parseHex(hex)));
-              all.writeBytes(RawServer.frame(true, 2, RawServer.durable()));
-              all.writeBytes(RawServer.frame(true, 8, RawServer.closePayload(1002, "yours")));
-              peer.write(all.toByteArray());
-              Frame close = peer.readFrame();
-              assertEquals(8, close.opcode());
-              assertEquals(1002, close.closeCode());
-            });
+        endOf(peer -> {
+          peer.upgrade();
+          ByteArrayOutputStream all = new ByteArrayOutputStream();
+          all.writeBytes(RawServer.frame(true, 2, RawServer.durable()));
+          all.writeBytes(RawServer.frame(true, 2, HexFormat.of().parseHex(hex)));
+          all.writeBytes(RawServer.frame(true, 2, RawServer.durable()));
+          all.writeBytes(RawServer.frame(true, 8, RawServer.closePayload(1002, "yours")));
+          peer.write(all.toByteArray());
+          Frame close = peer.readFrame();
+          assertEquals(8, close.opcode());
+          assertEquals(1002, close.closeCode());
+        });
     assertEquals(CloseInfo.NONE, info.code(), "our complaint is not the server's close code");
     assertInstanceOf(MalformedReplyException.class, info.cause());
     assertEquals(1, events.count("reply"), "nothing behind a malformed reply is believed");
@@ -264,12 +255,11 @@ class FramesTest {
   @Test
   void endsOnATextFrameWith1003() throws Exception {
     CloseInfo info =
-        endOf(
-            peer -> {
-              peer.upgrade();
-              peer.write(RawServer.frame(true, 1, new byte[] {'h', 'i'}));
-              assertEquals(1003, peer.readFrame().closeCode());
-            });
+        endOf(peer -> {
+          peer.upgrade();
+          peer.write(RawServer.frame(true, 1, new byte[] {'h', 'i'}));
+          assertEquals(1003, peer.readFrame().closeCode());
+        });
     assertEquals(CloseInfo.NONE, info.code());
     assertTrue(info.reason().contains("text frame"), info.reason());
   }
@@ -287,14 +277,13 @@ class FramesTest {
       })
   void endsOnBrokenFrames(String hex) throws Exception {
     CloseInfo info =
-        endOf(
-            peer -> {
-              peer.upgrade();
-              peer.write(HexFormat.of().parseHex(hex));
-              while (peer.readFrame() != null) {
-                continue;
-              }
-            });
+        endOf(peer -> {
+          peer.upgrade();
+          peer.write(HexFormat.of().parseHex(hex));
+          while (peer.readFrame() != null) {
+            continue;
+          }
+        });
     assertEquals(CloseInfo.NONE, info.code());
     assertFalse(info.orderly());
     assertTrue(info.cause() != null, info.reason());
@@ -303,17 +292,16 @@ class FramesTest {
   @Test
   void closeReportsLateRepliesBeforeTheEcho() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              assertEquals(2, peer.readFrame().opcode());
-              assertEquals(1000, peer.readFrame().closeCode());
-              for (int i = 0; i < 100; i++) {
-                peer.reply(RawServer.ok(0));
-              }
-              peer.close(1000, "");
-              assertNull(peer.readFrame());
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          assertEquals(2, peer.readFrame().opcode());
+          assertEquals(1000, peer.readFrame().closeCode());
+          for (int i = 0; i < 100; i++) {
+            peer.reply(RawServer.ok(0));
+          }
+          peer.close(1000, "");
+          assertNull(peer.readFrame());
+        })) {
       QwpConnection c = open(server);
       QwpConnectionTest.send(c, new byte[] {1});
       c.close(PATIENCE_MILLIS);
@@ -326,12 +314,11 @@ class FramesTest {
   @Test
   void closeResetsAServerThatDoesNotAnswer() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              assertEquals(1000, peer.readFrame().closeCode());
-              assertFalse(peer.endedByFin(), "RST expected");
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          assertEquals(1000, peer.readFrame().closeCode());
+          assertFalse(peer.endedByFin(), "RST expected");
+        })) {
       QwpConnection c = open(server);
       long start = System.nanoTime();
       c.close(100);
@@ -346,12 +333,11 @@ class FramesTest {
   @Test
   void anInterruptOfCloseResetsAndIsKept() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              peer.readFrame();
-              assertFalse(peer.endedByFin(), "RST expected");
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          peer.readFrame();
+          assertFalse(peer.endedByFin(), "RST expected");
+        })) {
       QwpConnection c = open(server);
       long start = System.nanoTime();
       Thread.currentThread().interrupt();
@@ -364,11 +350,10 @@ class FramesTest {
   @Test
   void abortResetsAtOnce() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              assertFalse(peer.endedByFin(), "RST expected");
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          assertFalse(peer.endedByFin(), "RST expected");
+        })) {
       open(server).abort();
       CloseInfo info = events.closed();
       assertEquals("reset by this client", info.reason());
@@ -379,18 +364,17 @@ class FramesTest {
   @Test
   void endsOnceWhenEverybodyEndsItAtOnce() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              try {
-                for (int i = 0; i < 20; i++) {
-                  peer.reply(RawServer.durable(new TableTxn("t", i)));
-                }
-                peer.close(1001, "");
-              } catch (IOException e) {
-                return; // the client was faster
-              }
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          try {
+            for (int i = 0; i < 20; i++) {
+              peer.reply(RawServer.durable(new TableTxn("t", i)));
+            }
+            peer.close(1001, "");
+          } catch (IOException e) {
+            return; // the client was faster
+          }
+        })) {
       for (int round = 0; round < 50; round++) {
         RecordedEvents mine = new RecordedEvents();
         Endpoint e = server.endpoint();

@@ -52,18 +52,15 @@ public class QwpConnectionTest {
     BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
     BlockingQueue<Frame> frames = new LinkedBlockingQueue<>();
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              requests.add(
-                  peer.upgrade(
-                      "X-QWP-Version: 1",
-                      "X-QWP-Max-Batch-Size: 2097138",
-                      "X-QuestDB-Role: PRIMARY"));
-              frames.add(peer.readFrame());
-              peer.reply(RawServer.ok(0, new TableTxn("t", 9)));
-              frames.add(peer.readFrame());
-              peer.close(1000, "bye");
-            })) {
+        new RawServer(peer -> {
+          requests.add(
+              peer.upgrade(
+                  "X-QWP-Version: 1", "X-QWP-Max-Batch-Size: 2097138", "X-QuestDB-Role: PRIMARY"));
+          frames.add(peer.readFrame());
+          peer.reply(RawServer.ok(0, new TableTxn("t", 9)));
+          frames.add(peer.readFrame());
+          peer.close(1000, "bye");
+        })) {
       try (QwpConnection c =
           QwpConnection.open(server.endpoint(), settings(server.endpoint()), events)) {
         assertEquals(2097138, c.maxBatchBytes());

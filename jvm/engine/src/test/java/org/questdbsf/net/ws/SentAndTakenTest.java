@@ -25,14 +25,13 @@ class SentAndTakenTest {
     for (byte[] reply :
         List.of(RawServer.ok(1), RawServer.ok(Long.MAX_VALUE), RawServer.nack(9, 1, "no"))) {
       try (RawServer server =
-          new RawServer(
-              peer -> {
-                peer.upgrade();
-                peer.readFrame();
-                peer.reply(RawServer.ok(0));
-                peer.reply(reply);
-                assertEquals(1002, peer.readFrame().closeCode());
-              })) {
+          new RawServer(peer -> {
+            peer.upgrade();
+            peer.readFrame();
+            peer.reply(RawServer.ok(0));
+            peer.reply(reply);
+            assertEquals(1002, peer.readFrame().closeCode());
+          })) {
         QwpConnection c = open(server);
         QwpConnectionTest.send(c, new byte[] {1});
         assertEquals(new ServerReply.Ok(0, List.of()), events.reply());
@@ -48,13 +47,12 @@ class SentAndTakenTest {
     for (int round = 0; round < 50; round++) {
       RecordedEvents mine = new RecordedEvents();
       try (RawServer server =
-          new RawServer(
-              peer -> {
-                peer.upgrade();
-                peer.readFrame();
-                peer.reply(RawServer.ok(0));
-                peer.readFrame();
-              })) {
+          new RawServer(peer -> {
+            peer.upgrade();
+            peer.readFrame();
+            peer.reply(RawServer.ok(0));
+            peer.readFrame();
+          })) {
         Endpoint e = server.endpoint();
         QwpConnection c = QwpConnection.open(e, QwpConnectionTest.settings(e), mine);
         QwpConnectionTest.send(c, new byte[] {1});
@@ -71,16 +69,15 @@ class SentAndTakenTest {
     AtomicInteger written = new AtomicInteger();
     int all = 4000;
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade();
-              for (int i = 0; i < all; i++) {
-                peer.reply(reply);
-                written.incrementAndGet();
-              }
-              peer.close(1000, "");
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade();
+          for (int i = 0; i < all; i++) {
+            peer.reply(reply);
+            written.incrementAndGet();
+          }
+          peer.close(1000, "");
+          peer.readFrame();
+        })) {
       QwpConnection c = open(server);
       int waiting = 0;
       while (waiting != events.count("reply") || waiting == 0) {

@@ -115,11 +115,10 @@ class UpgradeTest extends UpgradeFixture {
   @Test
   void readsWhatA101Grants() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade("x-qwp-durable-ack: Enabled", "X-QWP-Max-Batch-Size: 99999999999");
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade("x-qwp-durable-ack: Enabled", "X-QWP-Max-Batch-Size: 99999999999");
+          peer.readFrame();
+        })) {
       Endpoint e = server.endpoint();
       try (QwpConnection c =
           QwpConnection.open(e, settings(e, Credentials.NONE, PATIENCE_MILLIS, true), events)) {
@@ -133,11 +132,10 @@ class UpgradeTest extends UpgradeFixture {
   @Test
   void livesWithA101WithoutHeaders() throws Exception {
     try (RawServer server =
-        new RawServer(
-            peer -> {
-              peer.upgrade("X-QWP-Max-Batch-Size: much");
-              peer.readFrame();
-            })) {
+        new RawServer(peer -> {
+          peer.upgrade("X-QWP-Max-Batch-Size: much");
+          peer.readFrame();
+        })) {
       Endpoint e = server.endpoint();
       QwpConnection c =
           QwpConnection.open(e, settings(e, Credentials.NONE, PATIENCE_MILLIS, false), events);

@@ -183,29 +183,28 @@ class SymbolDictionaryTest {
     AtomicReference<Throwable> failure = new AtomicReference<>();
     int last = 60_000;
     Thread reader =
-        new Thread(
-            () -> {
-              MessageEncoder encoder = new MessageEncoder();
-              Random random = new Random(3);
-              try {
-                for (int size = 0; size < last; size = published.get()) {
-                  if (size == 0) {
-                    Thread.onSpinWait();
-                    continue;
-                  }
-                  int from = Math.max(0, size - 1 - random.nextInt(50));
-                  encoder.encodeDictionary(dictionary, from, size);
-                  List<String> entries =
-                      MessageDecoder.decodeDelta(encoder.array(), 0, encoder.length()).entries();
-                  for (int id = from; id < size; id++) {
-                    assertEquals(text(id), entries.get(id - from));
-                  }
-                  assertArrayEquals(utf8(text(from)), dictionary.utf8(from));
-                }
-              } catch (Throwable t) {
-                failure.set(t);
+        new Thread(() -> {
+          MessageEncoder encoder = new MessageEncoder();
+          Random random = new Random(3);
+          try {
+            for (int size = 0; size < last; size = published.get()) {
+              if (size == 0) {
+                Thread.onSpinWait();
+                continue;
               }
-            });
+              int from = Math.max(0, size - 1 - random.nextInt(50));
+              encoder.encodeDictionary(dictionary, from, size);
+              List<String> entries =
+                  MessageDecoder.decodeDelta(encoder.array(), 0, encoder.length()).entries();
+              for (int id = from; id < size; id++) {
+                assertEquals(text(id), entries.get(id - from));
+              }
+              assertArrayEquals(utf8(text(from)), dictionary.utf8(from));
+            }
+          } catch (Throwable t) {
+            failure.set(t);
+          }
+        });
     reader.start();
     for (int id = 0; id < last && failure.get() == null; id++) {
       // Cancelled rows: an id is given to another text before it is published.

@@ -358,10 +358,8 @@ class DiskFaultTest {
         }
         io.failWhere("delete " + SegmentFormat.fileName(0));
         acknowledge(slot, trace, 6);
-        await(
-            () ->
-                io.log().stream().filter(c -> c.equals("delete sf-0000000000000000.sfa")).count()
-                    > 2);
+        await(() ->
+            io.log().stream().filter(c -> c.equals("delete sf-0000000000000000.sfa")).count() > 2);
         assertTrue(fix.files("s").contains(SegmentFormat.fileName(0)));
         io.failWhere(null);
         await(() -> fix.files("s").stream().filter(n -> n.endsWith(".sfa")).count() == 2);
@@ -474,9 +472,8 @@ class DiskFaultTest {
         for (int i = 0; i < 3; i++) {
           final long written = 3 + i;
           slot.ring().append(new byte[10], 0, 10, -1, () -> "");
-          await(
-              () ->
-                  SlotWitness.read(slot.directory(), DiskIo.PRODUCTION).get().written() == written);
+          await(() ->
+              SlotWitness.read(slot.directory(), DiskIo.PRODUCTION).get().written() == written);
         }
         assertEquals(before, count(io, "write " + AckWatermark.FILE), io.log()::toString);
         slot.ring().acknowledge(1);

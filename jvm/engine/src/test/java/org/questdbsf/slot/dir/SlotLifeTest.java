@@ -147,14 +147,13 @@ class SlotLifeTest {
         };
     AtomicReference<Throwable> seen = new AtomicReference<>();
     Thread caller =
-        new Thread(
-            () -> {
-              try {
-                fix.open("s", slow);
-              } catch (Throwable e) {
-                seen.set(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            fix.open("s", slow);
+          } catch (Throwable e) {
+            seen.set(e);
+          }
+        });
     caller.start();
     inLock.await();
     caller.interrupt();

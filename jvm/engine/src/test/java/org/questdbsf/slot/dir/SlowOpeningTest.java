@@ -71,11 +71,10 @@ class SlowOpeningTest {
     StuckDisk disk = new StuckDisk("open", "slow", 1);
     Thread[] opener = new Thread[1];
     Future<Slot> opening =
-        callers.submit(
-            () -> {
-              opener[0] = Thread.currentThread();
-              return fix.open("slow", disk.io());
-            });
+        callers.submit(() -> {
+          opener[0] = Thread.currentThread();
+          return fix.open("slow", disk.io());
+        });
     disk.awaitStuck();
     opener[0].interrupt();
     ExecutionException gaveUp = assertThrows(ExecutionException.class, opening::get);

@@ -105,14 +105,13 @@ class MemoryRingTest {
       }
       AtomicReference<Throwable> seen = new AtomicReference<>();
       Thread t =
-          new Thread(
-              () -> {
-                try {
-                  ring.append(frame, 0, frame.length, -1, () -> "");
-                } catch (Throwable e) {
-                  seen.set(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              ring.append(frame, 0, frame.length, -1, () -> "");
+            } catch (Throwable e) {
+              seen.set(e);
+            }
+          });
       t.start();
       while (t.getState() != Thread.State.TIMED_WAITING) {
         Thread.onSpinWait();
@@ -133,18 +132,17 @@ class MemoryRingTest {
       int n = 200_000;
       AtomicReference<Throwable> failed = new AtomicReference<>();
       Thread producer =
-          new Thread(
-              () -> {
-                try {
-                  byte[] frame = new byte[200];
-                  for (int i = 0; i < n; i++) {
-                    int len = Frames.numbered(frame, i);
-                    ring.append(frame, 0, len, -1, () -> "");
-                  }
-                } catch (Throwable e) {
-                  failed.set(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              byte[] frame = new byte[200];
+              for (int i = 0; i < n; i++) {
+                int len = Frames.numbered(frame, i);
+                ring.append(frame, 0, len, -1, () -> "");
+              }
+            } catch (Throwable e) {
+              failed.set(e);
+            }
+          });
       producer.start();
       byte[] dst = new byte[200];
       byte[] want = new byte[200];

@@ -21,15 +21,14 @@ class SegmentKeeperTest {
     AtomicReference<SegmentKeeper.Registration> task = new AtomicReference<>();
     try (SegmentKeeper keeper = new SegmentKeeper(EngineContext.shared())) {
       task.set(
-          keeper.add(
-              now -> {
-                runs.countDown();
-                if (runs.getCount() > 0) {
-                  task.get().wake();
-                  LockSupport.parkNanos(1);
-                }
-                return Long.MAX_VALUE;
-              }));
+          keeper.add(now -> {
+            runs.countDown();
+            if (runs.getCount() > 0) {
+              task.get().wake();
+              LockSupport.parkNanos(1);
+            }
+            return Long.MAX_VALUE;
+          }));
       task.get().wake();
       assertTrue(runs.await(WAIT_SECONDS, TimeUnit.SECONDS));
     }
@@ -40,13 +39,12 @@ class SegmentKeeperTest {
     CompletableFuture<Thread> thread = new CompletableFuture<>();
     SegmentKeeper keeper = new SegmentKeeper(EngineContext.shared());
     keeper
-        .add(
-            now -> {
-              keeper.close();
-              LockSupport.parkNanos(1);
-              thread.complete(Thread.currentThread());
-              return Long.MAX_VALUE;
-            })
+        .add(now -> {
+          keeper.close();
+          LockSupport.parkNanos(1);
+          thread.complete(Thread.currentThread());
+          return Long.MAX_VALUE;
+        })
         .wake();
     thread.get().join(TimeUnit.SECONDS.toMillis(WAIT_SECONDS));
     assertFalse(thread.get().isAlive());

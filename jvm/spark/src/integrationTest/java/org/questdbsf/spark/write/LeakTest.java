@@ -150,12 +150,11 @@ class LeakTest {
           () -> {
             Held now = now();
             gained.clear();
-            now.threads.forEach(
-                (name, count) -> {
-                  if (count > threads.getOrDefault(name, 0)) {
-                    gained.add(name + " " + count);
-                  }
-                });
+            now.threads.forEach((name, count) -> {
+              if (count > threads.getOrDefault(name, 0)) {
+                gained.add(name + " " + count);
+              }
+            });
             if (now.descriptors > descriptors + 4) {
               gained.add("descriptors " + now.descriptors);
             }

@@ -65,11 +65,10 @@ record TimeAdvice(RowFault.Cell cell, FrameColumn column, ZoneId session) {
       return Optional.empty();
     }
     return ConversionRules.UNITS.stream()
-        .filter(
-            unit -> {
-              double seconds = seconds(value, unit).doubleValue();
-              return seconds >= TimeValues.PLAUSIBLE_FROM && seconds < TimeValues.PLAUSIBLE_TO;
-            })
+        .filter(unit -> {
+          double seconds = seconds(value, unit).doubleValue();
+          return seconds >= TimeValues.PLAUSIBLE_FROM && seconds < TimeValues.PLAUSIBLE_TO;
+        })
         .findFirst();
   }
 

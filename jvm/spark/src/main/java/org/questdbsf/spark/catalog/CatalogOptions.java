@@ -152,12 +152,11 @@ public final class CatalogOptions {
   /** Names the materialized views that a change of these tables has stopped. */
   public void warnOfStoppedViews(String... tables) {
     server()
-        .run(
-            (sql, host) -> {
-              new ViewStops(sql.with(Retry.NEVER), host, statementWarnings())
-                  .afterChange(List.of(tables), /* waits= */ true);
-              return null;
-            });
+        .run((sql, host) -> {
+          new ViewStops(sql.with(Retry.NEVER), host, statementWarnings())
+              .afterChange(List.of(tables), /* waits= */ true);
+          return null;
+        });
   }
 
   /**

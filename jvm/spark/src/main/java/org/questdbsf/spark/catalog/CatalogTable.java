@@ -195,9 +195,8 @@ public final class CatalogTable
       return correction.withoutStatement();
     }
     StructType rows = insertion().byName(info.schema());
-    correction.checkedBy(
-        corrected ->
-            Correction.rehearse(sink(rows, corrected, streaming).options(), rows, streaming, true));
+    correction.checkedBy(corrected ->
+        Correction.rehearse(sink(rows, corrected, streaming).options(), rows, streaming, true));
     return streaming ? correction.ofStream() : correction.ofAppend();
   }
 
@@ -395,11 +394,10 @@ public final class CatalogTable
   @Override
   public Supplier<RowMerge> prepare(RowChange change) {
     MergeRun run =
-        SinkException.raised(
-            () -> {
-              changeable(table);
-              return new MergeRun(options, read, change, () -> committed(false));
-            });
+        SinkException.raised(() -> {
+          changeable(table);
+          return new MergeRun(options, read, change, () -> committed(false));
+        });
     return () -> {
       SqlSettings.around(cached.catalog(), run);
       return run.counts();
@@ -421,17 +419,16 @@ public final class CatalogTable
   }
 
   private void delete(Predicate[] conditions) {
-    SinkException.raised(
-        () -> {
-          Replaced rows = where(conditions);
-          try {
-            Replacement.delete(options, table, rows);
-          } catch (RuntimeException e) { // some rows may be gone, and Spark refreshes nothing
-            StagedRun.afterCommit(() -> cached.refresh(session, table.name(), /* except= */ null));
-            throw e;
-          }
-          return null;
-        });
+    SinkException.raised(() -> {
+      Replaced rows = where(conditions);
+      try {
+        Replacement.delete(options, table, rows);
+      } catch (RuntimeException e) { // some rows may be gone, and Spark refreshes nothing
+        StagedRun.afterCommit(() -> cached.refresh(session, table.name(), /* except= */ null));
+        throw e;
+      }
+      return null;
+    });
     StagedRun.afterCommit(() -> committed(false));
   }
 

@@ -138,14 +138,13 @@ public final class ColumnChanges {
     return Stream.of(columns.fields())
         .filter(field -> field.name().equalsIgnoreCase(name))
         .map(StructField::dataType)
-        .noneMatch(
-            type -> {
-              boolean stored = isStoredAs(name, sinkType(name, type));
-              return statedType(name).isPresent()
-                  ? stored
-                  : type.equals(seenType(name))
-                      || stored && TypesToRecord.of(type, options).isEmpty() && !isTime(name);
-            });
+        .noneMatch(type -> {
+          boolean stored = isStoredAs(name, sinkType(name, type));
+          return statedType(name).isPresent()
+              ? stored
+              : type.equals(seenType(name))
+                  || stored && TypesToRecord.of(type, options).isEmpty() && !isTime(name);
+        });
   }
 
   private boolean isStoredAs(String name, ColumnType type) {
@@ -190,10 +189,9 @@ public final class ColumnChanges {
                   : !HiddenTime.isServers(table.designated());
           case "symbols", "column_types" ->
               statedTypes().entrySet().stream()
-                  .allMatch(
-                      one ->
-                          changing.contains(one.getKey())
-                              || isStoredAs(one.getKey(), ColumnType.parse(one.getValue(), key)));
+                  .allMatch(one ->
+                      changing.contains(one.getKey())
+                          || isStoredAs(one.getKey(), ColumnType.parse(one.getValue(), key)));
           default -> TableProperties.isIgnored(key) && Pipelines.isRunning();
         };
     if (!same && key.equals("ttl") && HiddenTime.isConstantIn(table)) {
@@ -380,11 +378,10 @@ public final class ColumnChanges {
     SfOptions with =
         statedType(name)
             .filter(any -> !given.isEmpty())
-            .map(
-                named ->
-                    options
-                        .without(SfOption.SYMBOLS)
-                        .with(SfOption.COLUMN_TYPES, TableProperties.quoted(name) + " " + named))
+            .map(named ->
+                options
+                    .without(SfOption.SYMBOLS)
+                    .with(SfOption.COLUMN_TYPES, TableProperties.quoted(name) + " " + named))
             .orElse(options);
     SchemaCheck.ColumnMatch match =
         SchemaCheck.columns(with, new StructType().add(name, type), null).get(0);

@@ -91,11 +91,10 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     List<String> names = folded(columns);
     return new StructType(
         Stream.of(rows.fields())
-            .map(
-                field -> {
-                  int at = names.indexOf(Names.fold(field.name()));
-                  return at < 0 ? field : as(field, columns.fields()[at]);
-                })
+            .map(field -> {
+              int at = names.indexOf(Names.fold(field.name()));
+              return at < 0 ? field : as(field, columns.fields()[at]);
+            })
             .toArray(StructField[]::new));
   }
 

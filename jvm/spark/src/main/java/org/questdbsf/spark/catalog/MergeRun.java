@@ -108,11 +108,10 @@ final class MergeRun implements Runnable {
     return Stream.iterate(error, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
         .map(one -> one instanceof SinkException ofSink ? ofSink.error() : one)
-        .anyMatch(
-            one ->
-                one instanceof SfException known
-                    && known.code() == ErrorCode.LIMIT_EXCEEDED
-                    && known.detail().contains(SfOption.ATOMIC_MAX_BYTES.key()));
+        .anyMatch(one ->
+            one instanceof SfException known
+                && known.code() == ErrorCode.LIMIT_EXCEEDED
+                && known.detail().contains(SfOption.ATOMIC_MAX_BYTES.key()));
   }
 
   private void merge() throws InterruptedException {

@@ -283,11 +283,10 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
             .restated(correction.withoutStatement(), FormatWrite.Mode.APPEND);
       }
     }
-    correction.checkedBy(
-        corrected -> {
-          SfTable sink = new SfTable(session, info.schema(), options.forNew(name, corrected));
-          SparkRules.checkReplacement(sink.options());
-        });
+    correction.checkedBy(corrected -> {
+      SfTable sink = new SfTable(session, info.schema(), options.forNew(name, corrected));
+      SparkRules.checkReplacement(sink.options());
+    });
     return orCreates ? correction.ofOverwrite() : correction.ofAppend();
   }
 

@@ -57,11 +57,10 @@ public record PrimaryKey(List<String> columns) {
   public StructType nullableIn(StructType schema) {
     return new StructType(
         Stream.of(schema.fields())
-            .map(
-                field ->
-                    has(field.name())
-                        ? new StructField(field.name(), field.dataType(), true, field.metadata())
-                        : field)
+            .map(field ->
+                has(field.name())
+                    ? new StructField(field.name(), field.dataType(), true, field.metadata())
+                    : field)
             .toArray(StructField[]::new));
   }
 

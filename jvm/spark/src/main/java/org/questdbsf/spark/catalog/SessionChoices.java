@@ -59,12 +59,11 @@ final class SessionChoices {
 
   /** Applies what the session has set or unset since the catalog began. */
   void applyTo(Map<String, String> options) {
-    atStart.forEach(
-        (key, first) -> {
-          Optional<String> value = now(key);
-          if (!value.equals(first)) {
-            options.compute(key, (same, old) -> value.orElse(null));
-          }
-        });
+    atStart.forEach((key, first) -> {
+      Optional<String> value = now(key);
+      if (!value.equals(first)) {
+        options.compute(key, (same, old) -> value.orElse(null));
+      }
+    });
   }
 }

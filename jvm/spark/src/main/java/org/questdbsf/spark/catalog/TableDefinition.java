@@ -271,9 +271,8 @@ public final class TableDefinition {
     }
     List<String> theirs = new ArrayList<>();
     visibleColumns(table)
-        .forEach(
-            (name, type) ->
-                theirs.add(name + " " + ColumnType.find(type).map(ColumnType::ddl).orElse(type)));
+        .forEach((name, type) ->
+            theirs.add(name + " " + ColumnType.find(type).map(ColumnType::ddl).orElse(type)));
     return columns.equals(theirs);
   }
 

@@ -45,11 +45,10 @@ final class TablePartitioning {
     List<String> names = recorded().namesIn(table);
     return IntStream.range(0, names.size())
         .boxed()
-        .flatMap(
-            i ->
-                recorded().entries().get(i).equals(Partitioning.TIME)
-                    ? byTime()
-                    : Stream.of(Expressions.identity(TableProperties.quoted(names.get(i)))))
+        .flatMap(i ->
+            recorded().entries().get(i).equals(Partitioning.TIME)
+                ? byTime()
+                : Stream.of(Expressions.identity(TableProperties.quoted(names.get(i)))))
         .toArray(Transform[]::new);
   }
 

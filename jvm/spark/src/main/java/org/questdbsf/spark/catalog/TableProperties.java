@@ -158,12 +158,11 @@ public final class TableProperties {
 
   private static String listed(Transform[] partitioning) {
     return Stream.of(partitioning)
-        .map(
-            transform ->
-                isPlain(transform)
-                    ? columnOf(transform)
-                    : "%ss(%s)"
-                        .formatted(unitOf(transform).toLowerCase(Locale.ROOT), columnOf(transform)))
+        .map(transform ->
+            isPlain(transform)
+                ? columnOf(transform)
+                : "%ss(%s)"
+                    .formatted(unitOf(transform).toLowerCase(Locale.ROOT), columnOf(transform)))
         .collect(Collectors.joining(","));
   }
 
@@ -207,10 +206,9 @@ public final class TableProperties {
   private static boolean isColumn(StructType schema, Transform transform, String type) {
     return transform.name().equals("identity")
         && Stream.of(schema.fields())
-            .anyMatch(
-                field ->
-                    field.dataType().typeName().startsWith(type)
-                        && field.name().equalsIgnoreCase(columnOf(transform)));
+            .anyMatch(field ->
+                field.dataType().typeName().startsWith(type)
+                    && field.name().equalsIgnoreCase(columnOf(transform)));
   }
 
   static void agree(Map<String, String> options, String key, String value) {
@@ -238,14 +236,13 @@ public final class TableProperties {
     List<String> types = new ArrayList<>();
     table
         .columns()
-        .forEach(
-            (name, type) -> {
-              if (type.equals("SYMBOL")) {
-                symbols.add(name);
-              } else if (type.matches(NAMED_TYPES)) {
-                types.add((name.contains(" ") ? quoted(name) : name) + " " + type);
-              }
-            });
+        .forEach((name, type) -> {
+          if (type.equals("SYMBOL")) {
+            symbols.add(name);
+          } else if (type.matches(NAMED_TYPES)) {
+            types.add((name.contains(" ") ? quoted(name) : name) + " " + type);
+          }
+        });
     properties.put("dedup_keys", String.join(",", HiddenTime.visibleKeys(table)));
     properties.put("symbols", String.join(",", symbols));
     properties.put("column_types", String.join(", ", types));
@@ -301,10 +298,9 @@ public final class TableProperties {
   /** The partitioning; none for a hidden column, or for a unit that Spark has no transform for. */
   public static Transform[] partitioning(TableDescription table) {
     return table.designated().filter(name -> !HiddenTime.isName(name)).stream()
-        .flatMap(
-            column ->
-                table.partitionUnit().map(TRANSFORMS::get).stream()
-                    .map(transform -> transform.apply(quoted(column))))
+        .flatMap(column ->
+            table.partitionUnit().map(TRANSFORMS::get).stream()
+                .map(transform -> transform.apply(quoted(column))))
         .toArray(Transform[]::new);
   }
 

@@ -79,11 +79,10 @@ public final class Correction {
     StringBuilder calls = new StringBuilder();
     draft
         .options()
-        .forEach(
-            (key, value) -> {
-              String name = key.equals("checkpointlocation") ? "checkpointLocation" : key;
-              calls.append(".option(%s, %s)".formatted(literal(name), value(key, value)));
-            });
+        .forEach((key, value) -> {
+          String name = key.equals("checkpointlocation") ? "checkpointLocation" : key;
+          calls.append(".option(%s, %s)".formatted(literal(name), value(key, value)));
+        });
     return calls.toString();
   }
 
@@ -99,16 +98,14 @@ public final class Correction {
     List<String> calls = new ArrayList<>();
     draft
         .options()
-        .forEach(
-            (key, value) -> {
-              if (keys.test(key)) {
-                calls.add(
-                    "spark.conf.set(%s, %s)"
-                        .formatted(
-                            literal("spark.sql.catalog." + catalog + "." + key),
-                            value(key, value)));
-              }
-            });
+        .forEach((key, value) -> {
+          if (keys.test(key)) {
+            calls.add(
+                "spark.conf.set(%s, %s)"
+                    .formatted(
+                        literal("spark.sql.catalog." + catalog + "." + key), value(key, value)));
+          }
+        });
     return calls;
   }
 

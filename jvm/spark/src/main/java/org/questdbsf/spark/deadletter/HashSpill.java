@@ -40,11 +40,10 @@ final class HashSpill implements Closeable {
   /** Adds the letters of a file. If this throws, none of them is visited. */
   void add(SavedFile file) throws IOException {
     Section section = new Section(file, letters);
-    file.read(
-        hash -> {
-          out.writeUTF(hash);
-          letters++;
-        });
+    file.read(hash -> {
+      out.writeUTF(hash);
+      letters++;
+    });
     sections.add(section);
   }
 

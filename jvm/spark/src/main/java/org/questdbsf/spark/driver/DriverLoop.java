@@ -43,11 +43,10 @@ final class DriverLoop implements DriverState.Output {
   /** Queues an event. */
   void post(Consumer<DriverState> event) {
     submit(withoutResult(event))
-        .exceptionally(
-            fault -> {
-              LOG.error("The driver failed to process an event. Please report this bug.", fault);
-              return null;
-            });
+        .exceptionally(fault -> {
+          LOG.error("The driver failed to process an event. Please report this bug.", fault);
+          return null;
+        });
   }
 
   /** Returns when the event has been applied. */

@@ -84,11 +84,10 @@ public final class DuplicateCheck {
   }
 
   private static void report(WriteRun run, DuplicateWarning warning, String text) {
-    run.ask(
-        (driver, write) -> {
-          driver.counted(run.queryId(), SfMetric.POSSIBLE_DUPLICATES, warning.total());
-          driver.warn(run.queryId(), new Warning(WarningCode.POSSIBLE_DUPLICATES, text));
-          return null;
-        });
+    run.ask((driver, write) -> {
+      driver.counted(run.queryId(), SfMetric.POSSIBLE_DUPLICATES, warning.total());
+      driver.warn(run.queryId(), new Warning(WarningCode.POSSIBLE_DUPLICATES, text));
+      return null;
+    });
   }
 }

@@ -362,9 +362,8 @@ public final class QueryRegistry implements AutoCloseable {
         .filter(watch -> watch.newest.stream != null && watch.newest.stream.table() == table)
         .reduce((older, newer) -> newer)
         .map(watch -> watch.snapshot().metrics())
-        .orElseGet(
-            () ->
-                QuerySnapshot.metrics(Map.of(), Verdict.NO_ROWS_YET, Map.of(), options.commitOn()));
+        .orElseGet(() ->
+            QuerySnapshot.metrics(Map.of(), Verdict.NO_ROWS_YET, Map.of(), options.commitOn()));
   }
 
   public List<SfEvent> events() {

@@ -96,14 +96,13 @@ final class StreamWatch {
       openLedger();
     }
     this.query =
-        registry.loop.ask(
-            state -> {
-              Findings found = checks == null ? Findings.NO_LEDGER : checks.findings();
-              QueryState stream =
-                  state.streamBegan(first.spec(), status.name(), checks, found, this::show);
-              first.register(state, stream);
-              return stream;
-            });
+        registry.loop.ask(state -> {
+          Findings found = checks == null ? Findings.NO_LEDGER : checks.findings();
+          QueryState stream =
+              state.streamBegan(first.spec(), status.name(), checks, found, this::show);
+          first.register(state, stream);
+          return stream;
+        });
     this.lookout = new SlotLookout(registry, context, query, runId);
     postFindings();
     if (checks == null) {
@@ -150,13 +149,12 @@ final class StreamWatch {
   }
 
   private void postFindings() {
-    registry.loop.post(
-        state -> {
-          if (checks != null
-              && query != null) { // the ledger may be read before the stream is registered
-            state.ledgerFound(query, checks.findings());
-          }
-        });
+    registry.loop.post(state -> {
+      if (checks != null
+          && query != null) { // the ledger may be read before the stream is registered
+        state.ledgerFound(query, checks.findings());
+      }
+    });
   }
 
   /** Reads the ledger, once the checks of earlier runs have let go of its files. */

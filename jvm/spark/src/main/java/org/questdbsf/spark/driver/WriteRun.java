@@ -345,11 +345,10 @@ public final class WriteRun {
   public void commit(SparkContext context, List<TaskReport> reports) {
     List<String> tablesOfBatch = List.copyOf(timesOfBatch.keySet());
     MetricValues gains =
-        ask(
-            (driver, write) -> {
-              driver.tasksCommitted(write, reports, tablesOfBatch);
-              return driver.takeForSqlTab(write);
-            });
+        ask((driver, write) -> {
+          driver.tasksCommitted(write, reports, tablesOfBatch);
+          return driver.takeForSqlTab(write);
+        });
     if (!tablesOfBatch.isEmpty()) {
       watchTables();
     }

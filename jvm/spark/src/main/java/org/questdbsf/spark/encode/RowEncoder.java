@@ -144,9 +144,8 @@ public final class RowEncoder {
     boolean packsSymbols =
         plan.columns().stream()
             .filter(column -> column.target().type() == QwpType.SYMBOL)
-            .allMatch(
-                column ->
-                    SparkType.of(column.source()) == SparkType.STRING && column.cast() == null);
+            .allMatch(column ->
+                SparkType.of(column.source()) == SparkType.STRING && column.cast() == null);
     List<PackedColumns.Field> fields = new ArrayList<>();
     IntStream.Builder others = IntStream.builder();
     for (int i = 0; i < columns.length; i++) {

@@ -26,19 +26,18 @@ public final class Accumulators {
 
   /** Sets values by the class name of their metric. Never throws. */
   public static void show(TaskContext task, Map<String, Long> values) {
-    Hook.DISPLAY.attempt(
-        () -> {
-          for (Object accumulator :
-              Scala.list(Scala.call(task.taskMetrics(), "accumulators"), Object.class)) {
-            if (accumulator instanceof SQLMetric metric) {
-              Long value = values.get(classOf(metric));
-              if (value != null) {
-                metric.set(value);
-              }
-            }
+    Hook.DISPLAY.attempt(() -> {
+      for (Object accumulator :
+          Scala.list(Scala.call(task.taskMetrics(), "accumulators"), Object.class)) {
+        if (accumulator instanceof SQLMetric metric) {
+          Long value = values.get(classOf(metric));
+          if (value != null) {
+            metric.set(value);
           }
-          return null;
-        });
+        }
+      }
+      return null;
+    });
   }
 
   /**
@@ -46,35 +45,33 @@ public final class Accumulators {
    * of the tasks. Its public way to do so covers neither Spark 3.5 nor streams.
    */
   public static void showOfDriver(SparkContext context, Map<String, Long> values) {
-    Hook.DISPLAY.attempt(
-        () -> {
-          String id = context.getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
-          QueryExecution running =
-              id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
-          if (running == null) {
-            return null;
-          }
-          Object updates = Nil$.MODULE$;
-          Object metrics = Scala.call(Scala.call(running.executedPlan(), "metrics"), "values");
-          for (SQLMetric metric : Scala.list(metrics, SQLMetric.class)) {
-            Long value = values.get(classOf(metric));
-            if (value != null) {
-              updates = Scala.call(updates, "$colon$colon", new Tuple2<>(metric.id(), value));
-            }
-          }
-          return Scala.call(
-              SQLMetrics$.MODULE$, "postDriverMetricsUpdatedByValue", context, id, updates);
-        });
+    Hook.DISPLAY.attempt(() -> {
+      String id = context.getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+      QueryExecution running =
+          id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
+      if (running == null) {
+        return null;
+      }
+      Object updates = Nil$.MODULE$;
+      Object metrics = Scala.call(Scala.call(running.executedPlan(), "metrics"), "values");
+      for (SQLMetric metric : Scala.list(metrics, SQLMetric.class)) {
+        Long value = values.get(classOf(metric));
+        if (value != null) {
+          updates = Scala.call(updates, "$colon$colon", new Tuple2<>(metric.id(), value));
+        }
+      }
+      return Scala.call(
+          SQLMetrics$.MODULE$, "postDriverMetricsUpdatedByValue", context, id, updates);
+    });
   }
 
   /** Sets the output that the page of a stage shows. */
   public static void showOutput(TaskContext task, long rows, long bytes) {
-    Hook.DISPLAY.run(
-        () -> {
-          var output = task.taskMetrics().outputMetrics();
-          output.setRecordsWritten(rows);
-          output.setBytesWritten(bytes);
-        });
+    Hook.DISPLAY.run(() -> {
+      var output = task.taskMetrics().outputMetrics();
+      output.setRecordsWritten(rows);
+      output.setBytesWritten(bytes);
+    });
   }
 
   private static String classOf(SQLMetric metric) {
@@ -89,12 +86,11 @@ public final class Accumulators {
   /** An accumulator whose values leave a failed task too, if this Spark allows that. */
   public static <T> CollectionAccumulator<T> ofFailedTasks(SparkContext context) {
     return Hook.DISPLAY
-        .attempt(
-            () -> {
-              CollectionAccumulator<T> values = new CollectionAccumulator<>();
-              values.register(context, Option.empty(), true);
-              return values;
-            })
+        .attempt(() -> {
+          CollectionAccumulator<T> values = new CollectionAccumulator<>();
+          values.register(context, Option.empty(), true);
+          return values;
+        })
         .orElseGet(context::collectionAccumulator);
   }
 
@@ -103,19 +99,17 @@ public final class Accumulators {
     if (end.taskMetrics() == null) {
       return Optional.empty();
     }
-    return Hook.DISPLAY.attempt(
-        () -> {
-          for (Object it :
-              Scala.list(Scala.call(end.taskMetrics(), "accumulators"), Object.class)) {
-            // Those of Spark's own metrics may lack their metadata, and then have no id.
-            if (it instanceof CollectionAccumulator<?> own
-                && own.metadata() != null
-                && own.id() == all.id()) {
-              return own.value();
-            }
-          }
-          return null;
-        });
+    return Hook.DISPLAY.attempt(() -> {
+      for (Object it : Scala.list(Scala.call(end.taskMetrics(), "accumulators"), Object.class)) {
+        // Those of Spark's own metrics may lack their metadata, and then have no id.
+        if (it instanceof CollectionAccumulator<?> own
+            && own.metadata() != null
+            && own.id() == all.id()) {
+          return own.value();
+        }
+      }
+      return null;
+    });
   }
 
   /**
@@ -129,9 +123,8 @@ public final class Accumulators {
         .attempt(() -> Scala.list(Scala.call(end, "accums"), Object.class))
         .orElse(List.of())
         .stream()
-        .<Object>flatMap(
-            it ->
-                it instanceof CollectionAccumulator<?> all ? all.value().stream() : Stream.empty())
+        .<Object>flatMap(it ->
+            it instanceof CollectionAccumulator<?> all ? all.value().stream() : Stream.empty())
         .toList();
   }
 }

@@ -45,16 +45,15 @@ public record BatchResults(boolean revised, Optional<Grouping> grouping) {
   public static Optional<BatchResults> of(
       StreamingQuery stream, WritePlan write, StructType written) {
     OutputMode mode = Streams.outputMode(stream).orElse(OutputMode.Append());
-    return Hook.WALK.attempt(
-        () -> {
-          LogicalPlan query = Streams.plan(stream);
-          Object rows = StreamPlan.revises(query) ? write.rows().get().orElse(null) : null;
-          if (rows == null) {
-            return null;
-          }
-          LogicalPlan function = ((QueryExecution) Scala.call(rows, "queryExecution")).analyzed();
-          return trace(!mode.equals(OutputMode.Append()), query, function, written).orElse(null);
-        });
+    return Hook.WALK.attempt(() -> {
+      LogicalPlan query = Streams.plan(stream);
+      Object rows = StreamPlan.revises(query) ? write.rows().get().orElse(null) : null;
+      if (rows == null) {
+        return null;
+      }
+      LogicalPlan function = ((QueryExecution) Scala.call(rows, "queryExecution")).analyzed();
+      return trace(!mode.equals(OutputMode.Append()), query, function, written).orElse(null);
+    });
   }
 
   /**

@@ -35,9 +35,8 @@ public record ColumnOrigin(List<QuestDbRead> reads) {
   static ColumnOrigin of(LogicalPlan query, String column) {
     boolean isNumber =
         Trees.output(query).stream()
-            .anyMatch(
-                one ->
-                    one.name().equalsIgnoreCase(column) && one.dataType() instanceof NumericType);
+            .anyMatch(one ->
+                one.name().equalsIgnoreCase(column) && one.dataType() instanceof NumericType);
     Trace trace = new Trace(column, isNumber);
     Trees.nodes(query).forEach(trace::add);
     return trace.of(Trees.output(query).stream().filter(trace::isNamed));

@@ -189,12 +189,11 @@ public enum Hook {
   private static boolean isInterrupt(Throwable error) {
     return Stream.iterate(error, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
-        .anyMatch(
-            one ->
-                one instanceof InterruptedException
-                    || one instanceof ClosedByInterruptException
-                    || (one instanceof InterruptedIOException
-                        && !(one instanceof SocketTimeoutException)));
+        .anyMatch(one ->
+            one instanceof InterruptedException
+                || one instanceof ClosedByInterruptException
+                || (one instanceof InterruptedIOException
+                    && !(one instanceof SocketTimeoutException)));
   }
 
   private static Throwable unwrapped(Throwable error) {

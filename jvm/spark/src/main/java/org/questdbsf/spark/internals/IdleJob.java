@@ -96,26 +96,25 @@ public final class IdleJob {
   /** Starts the job for another thread, and takes over its {@link #localProperties}. */
   static Optional<IdleJob> watch(
       SparkContext context, Properties properties, String description, Runnable onCancel) {
-    return Hook.WAIT.attempt(
-        () -> {
-          properties.setProperty("spark.job.description", description);
-          // The job computes no part of a query, and is not the job of a write.
-          properties.remove("spark.sql.execution.id");
-          properties.keySet().removeIf(key -> key.toString().startsWith("questdb-sf."));
-          IdleJob job = new IdleJob(context, onCancel);
-          var submission =
-              new JobSubmitted(
-                  job.id,
-                  new NoRows(context, job),
-                  new NoTask(),
-                  new int[0],
-                  new CallSite(description, context.getCallSite().longForm()),
-                  job.new Listener(),
-                  JobArtifactSet.getActiveOrDefault(context),
-                  properties);
-          job.onScheduler(() -> job.submit(submission));
-          return job;
-        });
+    return Hook.WAIT.attempt(() -> {
+      properties.setProperty("spark.job.description", description);
+      // The job computes no part of a query, and is not the job of a write.
+      properties.remove("spark.sql.execution.id");
+      properties.keySet().removeIf(key -> key.toString().startsWith("questdb-sf."));
+      IdleJob job = new IdleJob(context, onCancel);
+      var submission =
+          new JobSubmitted(
+              job.id,
+              new NoRows(context, job),
+              new NoTask(),
+              new int[0],
+              new CallSite(description, context.getCallSite().longForm()),
+              job.new Listener(),
+              JobArtifactSet.getActiveOrDefault(context),
+              properties);
+      job.onScheduler(() -> job.submit(submission));
+      return job;
+    });
   }
 
   /**

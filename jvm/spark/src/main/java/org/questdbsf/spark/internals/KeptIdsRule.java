@@ -148,14 +148,13 @@ final class KeptIdsRule {
     List<Attribute> columns = Trees.output(read);
     Attribute stored = columns.stream().filter(HiddenIds::isId).findAny().orElseThrow();
     return isReplaced(read)
-        .map(
-            condition -> {
-              Expression none = Plans.nullOf(stored.dataType());
-              Alias kept = Plans.alias(new If(condition, stored, none), "kept_id");
-              List<Expression> all = new ArrayList<>(columns);
-              all.add(kept);
-              return new Traced(Plans.project(all, read), kept.toAttribute());
-            });
+        .map(condition -> {
+          Expression none = Plans.nullOf(stored.dataType());
+          Alias kept = Plans.alias(new If(condition, stored, none), "kept_id");
+          List<Expression> all = new ArrayList<>(columns);
+          all.add(kept);
+          return new Traced(Plans.project(all, read), kept.toAttribute());
+        });
   }
 
   /** The overwrite's condition on the columns of a read; empty if it does not fit them. */
@@ -186,15 +185,14 @@ final class KeptIdsRule {
 
   private Optional<Traced> ofProject(LogicalPlan node) {
     return trace(Trees.children(node).get(0))
-        .map(
-            input -> {
-              if (input.ids == null) {
-                return new Traced(node, null);
-              }
-              var all = new ArrayList<>(Plans.list(node, "projectList", Expression.class));
-              all.add(input.ids);
-              return new Traced(Plans.project(all, input.plan), input.ids);
-            });
+        .map(input -> {
+          if (input.ids == null) {
+            return new Traced(node, null);
+          }
+          var all = new ArrayList<>(Plans.list(node, "projectList", Expression.class));
+          all.add(input.ids);
+          return new Traced(Plans.project(all, input.plan), input.ids);
+        });
   }
 
   /** The left side counts first. */
@@ -221,11 +219,10 @@ final class KeptIdsRule {
   private Optional<Traced> through(LogicalPlan node, int position) {
     List<LogicalPlan> inputs = Trees.children(node);
     return trace(inputs.get(position))
-        .map(
-            input -> {
-              inputs.set(position, input.plan);
-              return new Traced(withInputs(node, inputs), input.ids);
-            });
+        .map(input -> {
+          inputs.set(position, input.plan);
+          return new Traced(withInputs(node, inputs), input.ids);
+        });
   }
 
   private static LogicalPlan withInputs(LogicalPlan node, List<LogicalPlan> inputs) {

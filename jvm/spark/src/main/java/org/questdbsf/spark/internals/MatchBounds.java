@@ -75,17 +75,15 @@ record MatchBounds(SparkSession session, LogicalPlan source) {
       return Stream.empty();
     }
     return IntStream.of(0, 1)
-        .filter(
-            i ->
-                sides.get(i) instanceof Attribute column
-                    && target.outputSet().contains(column)
-                    && !(column.dataType() instanceof ArrayType)
-                    && !sides.get(1 - i).references().isEmpty()
-                    && sides.get(1 - i).references().subsetOf(source.outputSet()))
-        .mapToObj(
-            i ->
-                new Equation(
-                    (Attribute) sides.get(i), sides.get(1 - i), part instanceof EqualNullSafe));
+        .filter(i ->
+            sides.get(i) instanceof Attribute column
+                && target.outputSet().contains(column)
+                && !(column.dataType() instanceof ArrayType)
+                && !sides.get(1 - i).references().isEmpty()
+                && sides.get(1 - i).references().subsetOf(source.outputSet()))
+        .mapToObj(i ->
+            new Equation(
+                (Attribute) sides.get(i), sides.get(1 - i), part instanceof EqualNullSafe));
   }
 
   private List<SourceValues> valuesOf(List<Equation> equations, String time) {
@@ -120,11 +118,10 @@ record MatchBounds(SparkSession session, LogicalPlan source) {
         values
             .listed()
             .map(listed -> among(equation.column, listed))
-            .or(
-                () ->
-                    fewer(values.ranges(), MAX_RANGES).stream()
-                        .map(range -> within(equation.column, range))
-                        .reduce(Or::new));
+            .or(() ->
+                fewer(values.ranges(), MAX_RANGES).stream()
+                    .map(range -> within(equation.column, range))
+                    .reduce(Or::new));
     boolean needsNulls = equation.matchesNull && values.hasNull();
     return needsNulls ? bound.map(own -> new Or(own, new IsNull(equation.column))) : bound;
   }
@@ -150,10 +147,8 @@ record MatchBounds(SparkSession session, LogicalPlan source) {
         IntStream.range(1, sorted.size())
             .boxed()
             .sorted(
-                Comparator.comparingDouble(
-                    i ->
-                        sorted.get(i - 1).last().doubleValue()
-                            - sorted.get(i).first().doubleValue()))
+                Comparator.comparingDouble(i ->
+                    sorted.get(i - 1).last().doubleValue() - sorted.get(i).first().doubleValue()))
             .limit(most - 1)
             .toList();
     List<Range> joined = new ArrayList<>();

@@ -111,11 +111,10 @@ final class MergeTimes {
     Map<Integer, Expression> values = new HashMap<>();
     clause
         .values()
-        .forEach(
-            (at, value) -> {
-              zoneOf(value, columns.get(at));
-              values.put(at, converted(converted(value), columns.get(at)));
-            });
+        .forEach((at, value) -> {
+          zoneOf(value, columns.get(at));
+          values.put(at, converted(converted(value), columns.get(at)));
+        });
     return clause.with(converted(clause.condition()), values);
   }
 

@@ -58,14 +58,10 @@ final class MultiInsert {
 
   private static boolean isReadByAnother(int at, List<LogicalPlan> inserts) {
     return PlanRule.targetOf(inserts.get(at))
-        .filter(
-            table ->
-                IntStream.range(0, inserts.size())
-                    .anyMatch(
-                        i ->
-                            i != at
-                                && table.isReadBy(
-                                    WritePlan.of(inserts.get(i), StreamPlan.unknown()))))
+        .filter(table ->
+            IntStream.range(0, inserts.size())
+                .anyMatch(i ->
+                    i != at && table.isReadBy(WritePlan.of(inserts.get(i), StreamPlan.unknown()))))
         .isPresent();
   }
 

@@ -28,11 +28,10 @@ public final class OtherRun {
   /** The query with its clock at a time, and with other seeds and other numbers of its tasks. */
   public static Dataset<Row> at(Instant time, Dataset<Row> query) {
     return Hook.WALK
-        .attempt(
-            () -> {
-              LogicalPlan plan = changedPlan(query.queryExecution().analyzed(), time);
-              return ((Dataset<?>) Scala.call(query, "ofRows", query.sparkSession(), plan)).toDF();
-            })
+        .attempt(() -> {
+          LogicalPlan plan = changedPlan(query.queryExecution().analyzed(), time);
+          return ((Dataset<?>) Scala.call(query, "ofRows", query.sparkSession(), plan)).toDF();
+        })
         .orElse(query);
   }
 

@@ -31,14 +31,13 @@ public final class PartitionClause {
 
   private static boolean inWriteTo(WriteTarget table, Predicate<String> test) {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = PlanLookup.running(SparkSession.active());
-              return running != null
-                  && Trees.nodes(running.analyzed()).stream()
-                      .filter(node -> PlanRule.targetOf(node).filter(table::equals).isPresent())
-                      .anyMatch(node -> test.test(textOf(node.origin())));
-            })
+        .attempt(() -> {
+          QueryExecution running = PlanLookup.running(SparkSession.active());
+          return running != null
+              && Trees.nodes(running.analyzed()).stream()
+                  .filter(node -> PlanRule.targetOf(node).filter(table::equals).isPresent())
+                  .anyMatch(node -> test.test(textOf(node.origin())));
+        })
         .orElse(false);
   }
 

@@ -64,43 +64,40 @@ public final class PlanLookup {
   /** Whether this thread's REPLACE was written in SQL. Its first part, the name, keeps the text. */
   public static Answer isSql() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              return running == null
-                  ? null
-                  : Answer.of(
-                      ((LogicalPlan) Scala.arguments(running.logical()).toList().get(0))
-                          .origin()
-                          .sqlText()
-                          .isDefined());
-            })
+        .attempt(() -> {
+          QueryExecution running = running(SparkSession.active());
+          return running == null
+              ? null
+              : Answer.of(
+                  ((LogicalPlan) Scala.arguments(running.logical()).toList().get(0))
+                      .origin()
+                      .sqlText()
+                      .isDefined());
+        })
         .orElse(Answer.UNKNOWN);
   }
 
   /** Whether this thread's statement is known to be an INSERT that was written in SQL. */
   public static boolean isInsertInSql() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              return running != null
-                  && running.analyzed() instanceof V2WriteCommand
-                  && (running.logical().origin().sqlText().isDefined() || isSql() == Answer.YES);
-            })
+        .attempt(() -> {
+          QueryExecution running = running(SparkSession.active());
+          return running != null
+              && running.analyzed() instanceof V2WriteCommand
+              && (running.logical().origin().sqlText().isDefined() || isSql() == Answer.YES);
+        })
         .orElse(false);
   }
 
   /** Whether this thread's CREATE TABLE AS SELECT is known to say IF NOT EXISTS. */
   public static boolean ignoresExisting() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              return running != null
-                  && running.analyzed() instanceof CreateTableAsSelect create
-                  && create.ignoreIfExists();
-            })
+        .attempt(() -> {
+          QueryExecution running = running(SparkSession.active());
+          return running != null
+              && running.analyzed() instanceof CreateTableAsSelect create
+              && create.ignoreIfExists();
+        })
         .orElse(false);
   }
 
@@ -126,24 +123,22 @@ public final class PlanLookup {
 
   private static boolean isStatement(Predicate<String> ofKind) {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              return running != null && ofKind.test(running.logical().nodeName());
-            })
+        .attempt(() -> {
+          QueryExecution running = running(SparkSession.active());
+          return running != null && ofKind.test(running.logical().nodeName());
+        })
         .orElse(false);
   }
 
   /** Whether this thread's CREATE SCHEMA is known to say IF NOT EXISTS. */
   public static boolean ignoresExistingSchema() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              return running != null
-                  && running.logical() instanceof CreateNamespace create
-                  && create.ifNotExists();
-            })
+        .attempt(() -> {
+          QueryExecution running = running(SparkSession.active());
+          return running != null
+              && running.logical() instanceof CreateNamespace create
+              && create.ifNotExists();
+        })
         .orElse(false);
   }
 
@@ -161,48 +156,44 @@ public final class PlanLookup {
    */
   public static boolean writesNothing() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = running(SparkSession.active());
-              if (running == null
-                  || !Trees.nodes(running.optimizedPlan()).stream().allMatch(PlanLookup::isPlain)) {
-                return false;
-              }
-              SparkPlan rows = (SparkPlan) Scala.call(running.executedPlan(), "query");
-              try {
-                return rows.executeTake(1).length == 0;
-              } catch (Exception e) { // Scala throws checked exceptions without declaring them
-                if (e instanceof InterruptedException) {
-                  Thread.currentThread().interrupt();
-                }
-                return false; // the write's own job will meet the error
-              }
-            })
+        .attempt(() -> {
+          QueryExecution running = running(SparkSession.active());
+          if (running == null
+              || !Trees.nodes(running.optimizedPlan()).stream().allMatch(PlanLookup::isPlain)) {
+            return false;
+          }
+          SparkPlan rows = (SparkPlan) Scala.call(running.executedPlan(), "query");
+          try {
+            return rows.executeTake(1).length == 0;
+          } catch (Exception e) { // Scala throws checked exceptions without declaring them
+            if (e instanceof InterruptedException) {
+              Thread.currentThread().interrupt();
+            }
+            return false; // the write's own job will meet the error
+          }
+        })
         .orElse(false);
   }
 
   private static boolean isPlain(LogicalPlan node) {
     return PLAIN.matcher(node.nodeName()).matches()
         && Trees.expressions(node).stream()
-            .noneMatch(
-                whole ->
-                    !whole.deterministic() && !GatherRule.isSource(whole)
-                        || Trees.exists(whole, part -> part instanceof UserDefinedExpression));
+            .noneMatch(whole ->
+                !whole.deterministic() && !GatherRule.isSource(whole)
+                    || Trees.exists(whole, part -> part instanceof UserDefinedExpression));
   }
 
   /** Tells any thread whether this thread's statement still runs; empty if that is unknown. */
   public static Optional<BooleanSupplier> whileRunning() {
-    return Hook.STATEMENT.attempt(
-        () -> {
-          SparkSession session = SparkSession.active();
-          if (running(session) == null) {
-            return null;
-          }
-          long id =
-              Long.parseLong(
-                  session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY()));
-          return () -> SQLExecution.getQueryExecution(id) != null;
-        });
+    return Hook.STATEMENT.attempt(() -> {
+      SparkSession session = SparkSession.active();
+      if (running(session) == null) {
+        return null;
+      }
+      long id =
+          Long.parseLong(session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY()));
+      return () -> SQLExecution.getQueryExecution(id) != null;
+    });
   }
 
   static QueryExecution running(SparkSession session) {

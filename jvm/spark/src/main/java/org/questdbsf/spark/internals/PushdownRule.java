@@ -112,10 +112,8 @@ public final class PushdownRule {
   private static Optional<DateTruncs> timesOf(LogicalPlan plan) {
     LogicalPlan source = sourceOf(plan);
     return tableOf(source)
-        .map(
-            table ->
-                new DateTruncs(
-                    c -> source.outputSet().contains(c) && table.isDesignated(c.name())));
+        .map(table ->
+            new DateTruncs(c -> source.outputSet().contains(c) && table.isDesignated(c.name())));
   }
 
   private static Optional<QuestDbRead.OfTable> tableOf(LogicalPlan plan) {

@@ -25,12 +25,11 @@ final class RowFold {
     byte[] none = SerializationUtils.serialize(zero);
     byte[] sum =
         rows.toJavaRDD()
-            .mapPartitions(
-                part -> {
-                  S own = read(none, zero);
-                  part.forEachRemaining(row -> addRow.accept(own, row));
-                  return List.of(SerializationUtils.serialize(own)).iterator();
-                })
+            .mapPartitions(part -> {
+              S own = read(none, zero);
+              part.forEachRemaining(row -> addRow.accept(own, row));
+              return List.of(SerializationUtils.serialize(own)).iterator();
+            })
             .fold(
                 none,
                 (one, other) -> {

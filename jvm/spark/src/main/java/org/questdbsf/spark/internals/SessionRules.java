@@ -52,19 +52,17 @@ final class SessionRules {
 
   /** Only the parser is built at the moment when Spark copies a session. It stays as it is. */
   private static void keepCurrentSchema(SparkSessionExtensions extensions) {
-    extensions.injectParser(
-        (session, parser) -> {
-          CurrentSchema.note(session);
-          return parser;
-        });
-    extensions.injectPostHocResolutionRule(
-        session ->
-            new Guarded(
-                Hook.EXTENSION,
-                plan -> {
-                  CurrentSchema.restore(session);
-                  return plan;
-                }));
+    extensions.injectParser((session, parser) -> {
+      CurrentSchema.note(session);
+      return parser;
+    });
+    extensions.injectPostHocResolutionRule(session ->
+        new Guarded(
+            Hook.EXTENSION,
+            plan -> {
+              CurrentSchema.restore(session);
+              return plan;
+            }));
   }
 
   /** Leaves a plan as it is if this Spark lacks what the change needs. */

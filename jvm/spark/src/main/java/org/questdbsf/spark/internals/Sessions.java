@@ -52,12 +52,11 @@ public final class Sessions {
   public static Configuration hadoop(SparkSession session) {
     return Hook.HADOOP
         .attempt(() -> session.sessionState().newHadoopConf())
-        .orElseGet(
-            () -> {
-              Configuration all = new Configuration(session.sparkContext().hadoopConfiguration());
-              Scala.texts(session.conf().getAll()).forEach(all::set);
-              return all;
-            });
+        .orElseGet(() -> {
+          Configuration all = new Configuration(session.sparkContext().hadoopConfiguration());
+          Scala.texts(session.conf().getAll()).forEach(all::set);
+          return all;
+        });
   }
 
   /** The id that names the session's directory of artifacts. */
@@ -90,18 +89,17 @@ public final class Sessions {
    */
   public static boolean invalidate(SparkSession session, String name, boolean keep) {
     return Hook.CACHE
-        .attempt(
-            () -> {
-              CacheManager cache = session.sharedState().cacheManager();
-              if (cache.isEmpty()) {
-                return true;
-              }
-              Object parts =
-                  Scala.call(session.sessionState().sqlParser(), "parseMultipartIdentifier", name);
-              return (keep && called(cache, "recacheTableOrView", session, parts, true))
-                  || called(cache, "uncacheTableOrView", session, parts, true, false)
-                  || called(cache, "uncacheTableOrView", session, parts, true);
-            })
+        .attempt(() -> {
+          CacheManager cache = session.sharedState().cacheManager();
+          if (cache.isEmpty()) {
+            return true;
+          }
+          Object parts =
+              Scala.call(session.sessionState().sqlParser(), "parseMultipartIdentifier", name);
+          return (keep && called(cache, "recacheTableOrView", session, parts, true))
+              || called(cache, "uncacheTableOrView", session, parts, true, false)
+              || called(cache, "uncacheTableOrView", session, parts, true);
+        })
         .orElse(false);
   }
 
@@ -121,13 +119,10 @@ public final class Sessions {
    */
   public static boolean isJarLate() {
     return Hook.DISPLAY
-        .attempt(
-            () -> {
-              ClassLoader atStart =
-                  SparkSession.active().sharedState().jarClassLoader().getParent();
-              return atStart.getResource(Sessions.class.getName().replace('.', '/') + ".class")
-                  == null;
-            })
+        .attempt(() -> {
+          ClassLoader atStart = SparkSession.active().sharedState().jarClassLoader().getParent();
+          return atStart.getResource(Sessions.class.getName().replace('.', '/') + ".class") == null;
+        })
         .orElse(false);
   }
 
@@ -171,15 +166,14 @@ public final class Sessions {
       return Map.of(); // the application has stopped
     }
     return Hook.EXECUTORS
-        .attempt(
-            () -> {
-              Object all = Scala.call(env.blockManager().master(), "getMemoryStatus");
-              return Scala.list(Scala.call(all, "keys"), BlockManagerId.class).stream()
-                  .filter(one -> !one.isDriver() && one.port() > 0)
-                  .collect(
-                      Collectors.toMap(
-                          BlockManagerId::executorId, BlockManagerId::host, (one, same) -> one));
-            })
+        .attempt(() -> {
+          Object all = Scala.call(env.blockManager().master(), "getMemoryStatus");
+          return Scala.list(Scala.call(all, "keys"), BlockManagerId.class).stream()
+              .filter(one -> !one.isDriver() && one.port() > 0)
+              .collect(
+                  Collectors.toMap(
+                      BlockManagerId::executorId, BlockManagerId::host, (one, same) -> one));
+        })
         .orElse(Map.of());
   }
 }

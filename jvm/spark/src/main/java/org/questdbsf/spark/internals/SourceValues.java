@@ -85,12 +85,11 @@ final class SourceValues implements Serializable {
   List<Range> ranges() {
     List<Range> runs = new ArrayList<>();
     new TreeMap<>(buckets)
-        .forEach(
-            (bucket, range) ->
-                runs.add(
-                    buckets.containsKey(bucket - 1) && !runs.isEmpty()
-                        ? runs.remove(runs.size() - 1).joined(range)
-                        : range));
+        .forEach((bucket, range) ->
+            runs.add(
+                buckets.containsKey(bucket - 1) && !runs.isEmpty()
+                    ? runs.remove(runs.size() - 1).joined(range)
+                    : range));
     return runs;
   }
 }

@@ -143,11 +143,10 @@ public record StreamPlan(
 
     /** The grouping of a running stream's last aggregation, in any output mode. */
     public static Optional<Grouping> of(StreamingQuery stream) {
-      return Hook.WALK.attempt(
-          () -> {
-            LogicalPlan query = Streams.plan(stream);
-            return of(streamingNodes(query), query).orElse(null);
-          });
+      return Hook.WALK.attempt(() -> {
+        LogicalPlan query = Streams.plan(stream);
+        return of(streamingNodes(query), query).orElse(null);
+      });
     }
 
     /** Whether a column can differ between two results of one group. */
@@ -240,10 +239,9 @@ public record StreamPlan(
         case "IsNotNull" -> isAggregatedWithout(STAYS, parts.get(0), traced);
         case "AtLeastNNonNulls" -> // dropna, which also drops NaN
             parts.stream()
-                .anyMatch(
-                    part ->
-                        isAggregatedWithout(STAYS, part, traced)
-                            || trace(part, traced).contains(MAY_BE_NAN));
+                .anyMatch(part ->
+                    isAggregatedWithout(STAYS, part, traced)
+                        || trace(part, traced).contains(MAY_BE_NAN));
         case "GreaterThan", "GreaterThanOrEqual" -> canCross(parts.get(0), parts.get(1), traced);
         case "LessThan", "LessThanOrEqual" -> canCross(parts.get(1), parts.get(0), traced);
         default -> trace(condition, traced).contains(AGGREGATED);

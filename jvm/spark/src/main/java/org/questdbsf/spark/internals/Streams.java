@@ -132,16 +132,15 @@ public final class Streams {
   /** Returns empty if the stream has ended, or if Spark does not tell. */
   public static Optional<StreamingQuery> find(SparkSession session, String id) {
     Optional<Collection<?>> all = active(session).map(Map::values);
-    return Hook.STREAM.attempt(
-        () -> {
-          for (Object one : all.orElseGet(() -> ofOwnAndDefault(session))) {
-            StreamingQuery stream = (StreamingQuery) one;
-            if (stream.id().toString().equals(id)) {
-              return all.isPresent() ? stream : (StreamingQuery) execution(stream);
-            }
-          }
-          return null;
-        });
+    return Hook.STREAM.attempt(() -> {
+      for (Object one : all.orElseGet(() -> ofOwnAndDefault(session))) {
+        StreamingQuery stream = (StreamingQuery) one;
+        if (stream.id().toString().equals(id)) {
+          return all.isPresent() ? stream : (StreamingQuery) execution(stream);
+        }
+      }
+      return null;
+    });
   }
 
   /** Spark's public list has only the streams that one session has started. */
@@ -155,11 +154,10 @@ public final class Streams {
   /** Whether this is known to be a stream's newest micro-batch. */
   public static boolean isAtBatch(StreamingQuery stream, long batch) {
     return Hook.STREAM
-        .attempt(
-            () -> {
-              Object plan = Scala.call(execution(stream), "lastExecution");
-              return plan != null && (Long) Scala.call(plan, "currentBatchId") == batch;
-            })
+        .attempt(() -> {
+          Object plan = Scala.call(execution(stream), "lastExecution");
+          return plan != null && (Long) Scala.call(plan, "currentBatchId") == batch;
+        })
         .orElse(false);
   }
 
@@ -181,15 +179,14 @@ public final class Streams {
 
   /** The path cannot tell, because a user may name a folder that Spark has once generated. */
   public static Optional<CheckpointKind> checkpointKind(StreamingQuery stream) {
-    return Hook.STREAM.attempt(
-        () -> {
-          if (options(stream).containsKey("checkpointLocation")) {
-            return CheckpointKind.NAMED;
-          } else if ((Boolean) Scala.field(execution(stream), "deleteCheckpointOnStop")) {
-            return CheckpointKind.TEMPORARY;
-          }
-          return stream.name() == null ? CheckpointKind.GENERATED : CheckpointKind.NAMED;
-        });
+    return Hook.STREAM.attempt(() -> {
+      if (options(stream).containsKey("checkpointLocation")) {
+        return CheckpointKind.NAMED;
+      } else if ((Boolean) Scala.field(execution(stream), "deleteCheckpointOnStop")) {
+        return CheckpointKind.TEMPORARY;
+      }
+      return stream.name() == null ? CheckpointKind.GENERATED : CheckpointKind.NAMED;
+    });
   }
 
   /** The options of a stream's {@code writeStream}. */
@@ -203,14 +200,13 @@ public final class Streams {
   public static Optional<Long> triggerBegan(StreamingQuery stream) {
     String name = "currentTriggerStartTimestamp";
     String inSpark3 = "org$apache$spark$sql$execution$streaming$ProgressReporter$$" + name;
-    return Hook.TRIGGER.attempt(
-        () -> {
-          Object running = execution(stream);
-          return (Long)
-              (Scala.has(running, inSpark3)
-                  ? Scala.call(running, inSpark3)
-                  : Scala.call(Scala.call(running, "getLatestExecutionContext"), name));
-        });
+    return Hook.TRIGGER.attempt(() -> {
+      Object running = execution(stream);
+      return (Long)
+          (Scala.has(running, inSpark3)
+              ? Scala.call(running, inSpark3)
+              : Scala.call(Scala.call(running, "getLatestExecutionContext"), name));
+    });
   }
 
   /** Whether a stream is known to end when it has processed its input. */
@@ -263,11 +259,10 @@ public final class Streams {
    * Call it on the stream's thread.
    */
   public static Optional<Sink> sink(StreamingQuery stream) {
-    return Hook.STREAM.attempt(
-        () -> {
-          Object write = Scala.call(stream, "logicalPlan");
-          return new Sink(plan(stream).schema(), Scala.texts(Scala.call(write, "writeOptions")));
-        });
+    return Hook.STREAM.attempt(() -> {
+      Object write = Scala.call(stream, "logicalPlan");
+      return new Sink(plan(stream).schema(), Scala.texts(Scala.call(write, "writeOptions")));
+    });
   }
 
   static LogicalPlan plan(StreamingQuery stream) throws ReflectiveOperationException {
@@ -278,14 +273,12 @@ public final class Streams {
   static Answer isRealTime(SparkSession session, String id) {
     return find(session, id)
         .flatMap(Streams::trigger)
-        .map(
-            trigger ->
-                switch (trigger) {
-                  case "RealTimeTrigger" -> Answer.YES;
-                  case "ProcessingTimeTrigger", "AvailableNowTrigger$", "OneTimeTrigger$" ->
-                      Answer.NO;
-                  default -> Answer.UNKNOWN;
-                })
+        .map(trigger ->
+            switch (trigger) {
+              case "RealTimeTrigger" -> Answer.YES;
+              case "ProcessingTimeTrigger", "AvailableNowTrigger$", "OneTimeTrigger$" -> Answer.NO;
+              default -> Answer.UNKNOWN;
+            })
         .orElse(Answer.UNKNOWN);
   }
 }

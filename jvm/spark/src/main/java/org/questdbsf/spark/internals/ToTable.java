@@ -28,25 +28,23 @@ public final class ToTable {
   /** Whether this thread is known to neither plan nor run a statement. */
   public static boolean isOutsideStatement() {
     return Hook.STATEMENT
-        .attempt(
-            () ->
-                QueryPlanningTracker.get().isEmpty()
-                    && PlanLookup.running(SparkSession.active()) == null)
+        .attempt(() ->
+            QueryPlanningTracker.get().isEmpty()
+                && PlanLookup.running(SparkSession.active()) == null)
         .orElse(false);
   }
 
   /** Whether this thread is known to run a CREATE TABLE such as {@code toTable} builds. */
   public static boolean isCreateWithoutSql() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = PlanLookup.running(SparkSession.active());
-              return running != null
-                  && running.logical() instanceof CreateTable create
-                  && !create.ignoreIfExists()
-                  && create.origin().sqlText().isEmpty()
-                  && PlanLookup.isSql() == Answer.NO;
-            })
+        .attempt(() -> {
+          QueryExecution running = PlanLookup.running(SparkSession.active());
+          return running != null
+              && running.logical() instanceof CreateTable create
+              && !create.ignoreIfExists()
+              && create.origin().sqlText().isEmpty()
+              && PlanLookup.isSql() == Answer.NO;
+        })
         .orElse(false);
   }
 
@@ -89,11 +87,10 @@ public final class ToTable {
     public void onQueryStarted(QueryStartedEvent event) {
       Streams.find(session, event.id().toString())
           .flatMap(stream -> Hook.STREAM.attempt(() -> Start.of(stream)))
-          .ifPresent(
-              start -> {
-                SparkSession.setActiveSession(session); // the new thread may have none yet
-                start.announce();
-              });
+          .ifPresent(start -> {
+            SparkSession.setActiveSession(session); // the new thread may have none yet
+            start.announce();
+          });
     }
 
     @Override

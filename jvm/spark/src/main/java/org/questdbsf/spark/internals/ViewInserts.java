@@ -13,11 +13,10 @@ public final class ViewInserts {
   /** Whether this thread runs CREATE TEMPORARY VIEW. Only an error's wording may depend on it. */
   public static boolean isDefiningView() {
     return Hook.STATEMENT
-        .attempt(
-            () -> {
-              QueryExecution running = PlanLookup.running(SparkSession.active());
-              return running != null && running.logical().nodeName().equals("CreateTempViewUsing");
-            })
+        .attempt(() -> {
+          QueryExecution running = PlanLookup.running(SparkSession.active());
+          return running != null && running.logical().nodeName().equals("CreateTempViewUsing");
+        })
         .orElse(false);
   }
 

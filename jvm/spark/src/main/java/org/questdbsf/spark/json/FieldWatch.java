@@ -93,33 +93,28 @@ public final class FieldWatch {
         byColumn.values().stream().flatMap(List::stream).anyMatch(Sighting::present);
     Map<String, Warning> warnings = new LinkedHashMap<>();
     Map<String, List<String>> absent = new LinkedHashMap<>(); // by the keys seen instead
-    byColumn.forEach(
-        (name, sightings) -> {
-          Column column = columns.computeIfAbsent(name, any -> new Column());
-          Sighting miss =
-              sightings.stream().filter(one -> one.absent() != null).findAny().orElse(null);
-          boolean always = miss != null && sightings.stream().noneMatch(Sighting::present);
-          column.absentRows = always ? column.absentRows + rows : 0;
-          column.absentBatches = always ? column.absentBatches + 1 : 0;
-          boolean lasts =
-              column.absentRows >= ABSENT_ROWS || column.absentBatches >= ABSENT_BATCHES;
-          if ((lasts || (always && !anyPresent)) && said.add("absent " + name)) {
-            absent
-                .computeIfAbsent(Sighting.instead(miss.otherKeys()), any -> new ArrayList<>())
-                .add(name);
-          }
-          guessWarning(name, column, sightings)
-              .ifPresent(found -> warnings.put("unit " + name, found));
-        });
+    byColumn.forEach((name, sightings) -> {
+      Column column = columns.computeIfAbsent(name, any -> new Column());
+      Sighting miss = sightings.stream().filter(one -> one.absent() != null).findAny().orElse(null);
+      boolean always = miss != null && sightings.stream().noneMatch(Sighting::present);
+      column.absentRows = always ? column.absentRows + rows : 0;
+      column.absentBatches = always ? column.absentBatches + 1 : 0;
+      boolean lasts = column.absentRows >= ABSENT_ROWS || column.absentBatches >= ABSENT_BATCHES;
+      if ((lasts || (always && !anyPresent)) && said.add("absent " + name)) {
+        absent
+            .computeIfAbsent(Sighting.instead(miss.otherKeys()), any -> new ArrayList<>())
+            .add(name);
+      }
+      guessWarning(name, column, sightings).ifPresent(found -> warnings.put("unit " + name, found));
+    });
     warnings.keySet().removeIf(kind -> !said.add(kind));
-    absent.forEach(
-        (instead, names) ->
-            warnings.put(
-                instead,
-                new Warning(
-                    WarningCode.JSON_FIELDS_MISSING,
-                    "No recent message has a field for the columns %s, which are therefore null%s."
-                        .formatted(names, instead))));
+    absent.forEach((instead, names) ->
+        warnings.put(
+            instead,
+            new Warning(
+                WarningCode.JSON_FIELDS_MISSING,
+                "No recent message has a field for the columns %s, which are therefore null%s."
+                    .formatted(names, instead))));
     return List.copyOf(warnings.values());
   }
 
@@ -141,13 +136,12 @@ public final class FieldWatch {
         .map(Sighting::doubt)
         .filter(Objects::nonNull)
         .findAny()
-        .map(
-            example ->
-                new Warning(
-                    WarningCode.TIMESTAMP_UNIT_GUESSED,
-                    ("The unit of the times in column '%s' is guessed, and may be wrong: %s. Give"
-                            + " the unit in timestamp_units, or the form in json_formats, such as"
-                            + " ticks or 'yyyyMMddHHmm'.")
-                        .formatted(name, example)));
+        .map(example ->
+            new Warning(
+                WarningCode.TIMESTAMP_UNIT_GUESSED,
+                ("The unit of the times in column '%s' is guessed, and may be wrong: %s. Give"
+                        + " the unit in timestamp_units, or the form in json_formats, such as"
+                        + " ticks or 'yyyyMMddHHmm'.")
+                    .formatted(name, example)));
   }
 }

@@ -154,11 +154,10 @@ public final class MessageRows {
     }
     int[] ofKeys =
         IntStream.range(0, slots.length)
-            .filter(
-                i ->
-                    i == time
-                        || slots[i] == settings.plan().tableOrdinal()
-                        || keys.contains(Names.fold(columns[slots[i]].name())))
+            .filter(i ->
+                i == time
+                    || slots[i] == settings.plan().tableOrdinal()
+                    || keys.contains(Names.fold(columns[slots[i]].name())))
             .toArray();
     boolean cuts =
         time >= 0

@@ -79,23 +79,22 @@ public final class NewKeys {
     }
     List<String> named = new ArrayList<>();
     List<String> exhausted = new ArrayList<>();
-    byPlace.forEach(
-        (place, seen) -> {
-          List<String> fresh =
-              learn(place, seen, !absent.isEmpty()).stream()
-                  .map(key -> "'" + Escaping.value(key) + "'")
-                  .filter(key -> told.stream().noneMatch(other -> other.message().contains(key)))
-                  .map(key -> place.equals("$") ? key : key + " in " + place)
-                  .toList();
-          if (!fresh.isEmpty()) {
-            named.addAll(fresh);
-            Known known = places.get(place);
-            known.warnings += fresh.size() > MAX_SHOWN ? MAX_WARNINGS : 1;
-            if (known.looksLikeData()) {
-              exhausted.add(place.equals("$") ? "at the top level" : "in " + place);
-            }
-          }
-        });
+    byPlace.forEach((place, seen) -> {
+      List<String> fresh =
+          learn(place, seen, !absent.isEmpty()).stream()
+              .map(key -> "'" + Escaping.value(key) + "'")
+              .filter(key -> told.stream().noneMatch(other -> other.message().contains(key)))
+              .map(key -> place.equals("$") ? key : key + " in " + place)
+              .toList();
+      if (!fresh.isEmpty()) {
+        named.addAll(fresh);
+        Known known = places.get(place);
+        known.warnings += fresh.size() > MAX_SHOWN ? MAX_WARNINGS : 1;
+        if (known.looksLikeData()) {
+          exhausted.add(place.equals("$") ? "at the top level" : "in " + place);
+        }
+      }
+    });
     return named.isEmpty()
         ? Optional.empty()
         : Optional.of(describe(named, absent, exhausted, options));

@@ -217,10 +217,9 @@ public final class DriverRows implements HeldRows, AutoCloseable {
         .flatMap(own -> own.sender().terminalError())
         .filter(error -> error.table() != null)
         .flatMap(error -> lane.frameRows().find(error.fromFsn()))
-        .map(
-            rows ->
-                " The frame holds rows %s to %s of %s, table '%s'."
-                    .formatted(rows.fromRow(), rows.toRow(), rows.task(), rows.table()))
+        .map(rows ->
+            " The frame holds rows %s to %s of %s, table '%s'."
+                .formatted(rows.fromRow(), rows.toRow(), rows.task(), rows.table()))
         .orElse("");
   }
 

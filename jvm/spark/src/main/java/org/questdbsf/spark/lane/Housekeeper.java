@@ -78,14 +78,13 @@ final class Housekeeper implements AutoCloseable {
   /** Runs blocking work on a worker thread and returns its future result. */
   <T> CompletableFuture<T> call(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    workers.execute(
-        () -> {
-          try {
-            result.complete(work.call());
-          } catch (Throwable e) { // the waiting thread must see every failure
-            result.completeExceptionally(new CompletionException(e));
-          }
-        });
+    workers.execute(() -> {
+      try {
+        result.complete(work.call());
+      } catch (Throwable e) { // the waiting thread must see every failure
+        result.completeExceptionally(new CompletionException(e));
+      }
+    });
     return result;
   }
 

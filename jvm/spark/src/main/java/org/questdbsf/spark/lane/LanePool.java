@@ -259,14 +259,13 @@ final class LanePool {
   /** Closes a lane on a worker thread. The caller holds the lock and takes the lane out of use. */
   private void closeAsync(Lane lane, Runnable how) {
     closing.add(lane);
-    housekeeper.runAsync(
-        () -> {
-          try {
-            how.run();
-          } finally {
-            onClosed(lane);
-          }
-        });
+    housekeeper.runAsync(() -> {
+      try {
+        how.run();
+      } finally {
+        onClosed(lane);
+      }
+    });
   }
 
   /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */

@@ -351,12 +351,11 @@ public final class LanePools implements AutoCloseable {
     // Begin closing all pools before waiting for any, because a lane that is being opened may need
     // another pool's budget.
     open.values().forEach(pool -> pool.lanes().beginClose());
-    open.forEach(
-        (key, pool) -> {
-          pool.lanes().awaitClosed();
-          publisher.publish(pool.lastRun(), pool);
-          upkeep.forget(key, pool);
-        });
+    open.forEach((key, pool) -> {
+      pool.lanes().awaitClosed();
+      publisher.publish(pool.lastRun(), pool);
+      upkeep.forget(key, pool);
+    });
   }
 
   /**

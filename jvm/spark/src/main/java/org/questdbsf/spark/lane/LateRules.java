@@ -138,14 +138,13 @@ record LateRules(LaneSettings settings, KnownTables known) {
     }
     return Optional.of(omitted(table))
         .filter(columns -> !columns.isEmpty() && columns.streamsUpsert())
-        .map(
-            columns ->
-                new SfException(
-                    ErrorCode.COLUMNS_OMITTED,
-                    ("the rows lack the %s, where values are stored. With table_column, or after"
-                            + " a start during an outage, a write cannot tell whether it would"
-                            + " replace those rows, and erase their values. %s")
-                        .formatted(columns, columns.adviceToKeep())));
+        .map(columns ->
+            new SfException(
+                ErrorCode.COLUMNS_OMITTED,
+                ("the rows lack the %s, where values are stored. With table_column, or after"
+                        + " a start during an outage, a write cannot tell whether it would"
+                        + " replace those rows, and erase their values. %s")
+                    .formatted(columns, columns.adviceToKeep())));
   }
 
   private OmittedColumns omitted(TableDescription table) {

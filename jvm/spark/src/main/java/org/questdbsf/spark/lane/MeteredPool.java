@@ -264,13 +264,12 @@ final class MeteredPool {
   MetricValues collectTotals() {
     MetricValues newCounts = adopter == null ? new MetricValues() : adopter.takeCounts(this);
     newCounts.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
-    return lanes.withLanesLocked(
-        (open, closing) -> {
-          MetricValues totals = history.addAndGetCounters(newCounts);
-          open.forEach(lane -> lane.addTo(totals));
-          closing.forEach(lane -> lane.addTo(totals));
-          return totals;
-        });
+    return lanes.withLanesLocked((open, closing) -> {
+      MetricValues totals = history.addAndGetCounters(newCounts);
+      open.forEach(lane -> lane.addTo(totals));
+      closing.forEach(lane -> lane.addTo(totals));
+      return totals;
+    });
   }
 
   MetricValues gauges() {
@@ -314,13 +313,12 @@ final class MeteredPool {
 
   /** The progress of each lane, recently closed lanes included. */
   List<SlotStatus> laneSlots() {
-    return lanes.withLanesLocked(
-        (open, closing) -> {
-          List<SlotStatus> reports = history.closedLanes();
-          open.forEach(lane -> reports.add(lane.report()));
-          closing.forEach(lane -> reports.add(lane.report()));
-          return reports;
-        });
+    return lanes.withLanesLocked((open, closing) -> {
+      List<SlotStatus> reports = history.closedLanes();
+      open.forEach(lane -> reports.add(lane.report()));
+      closing.forEach(lane -> reports.add(lane.report()));
+      return reports;
+    });
   }
 
   /** Identifies the disk of {@code sf_dir} across hosts; null if it is unknown. */

@@ -74,15 +74,14 @@ final class PoolUpkeep {
 
   private List<PoolAge> tidyPoolsAndListByAge() {
     List<PoolAge> ages = new ArrayList<>();
-    pools.forEach(
-        (key, pool) -> {
-          pool.lanes().closeIdleLanes();
-          if (pool.history().failedSlots() > 0) {
-            // Stop counting the failed slots whose .failed file an operator has removed.
-            housekeeper.runAsync(pool.history()::recheckFailedFiles);
-          }
-          ages.add(new PoolAge(key, pool, pool.lanes().unusedNanos()));
-        });
+    pools.forEach((key, pool) -> {
+      pool.lanes().closeIdleLanes();
+      if (pool.history().failedSlots() > 0) {
+        // Stop counting the failed slots whose .failed file an operator has removed.
+        housekeeper.runAsync(pool.history()::recheckFailedFiles);
+      }
+      ages.add(new PoolAge(key, pool, pool.lanes().unusedNanos()));
+    });
     ages.sort(Comparator.comparingLong(PoolAge::idleNanos));
     return ages;
   }

@@ -63,11 +63,10 @@ public final class ReportedPools {
     MetricValues all = new MetricValues();
     for (SfMetric metric : SfMetric.values()) {
       MetricSum sum = new MetricSum(metric);
-      byPool.forEach(
-          (pool, gauges) -> {
-            String sfDir = pool.options().text(SfOption.SF_DIR).orElse("");
-            sum.add(sfDir, gauges.get(metric));
-          });
+      byPool.forEach((pool, gauges) -> {
+        String sfDir = pool.options().text(SfOption.SF_DIR).orElse("");
+        sum.add(sfDir, gauges.get(metric));
+      });
       all.add(metric, sum.value());
     }
     return all;

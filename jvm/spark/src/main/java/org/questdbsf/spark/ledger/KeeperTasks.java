@@ -101,14 +101,13 @@ final class KeeperTasks {
 
   /** Queues the last work. Any thread. */
   CompletableFuture<?> stop(Work last) {
-    return submit(
-        () -> {
-          try {
-            last.run();
-          } finally {
-            stopped = true;
-          }
-        });
+    return submit(() -> {
+      try {
+        last.run();
+      } finally {
+        stopped = true;
+      }
+    });
   }
 
   /**

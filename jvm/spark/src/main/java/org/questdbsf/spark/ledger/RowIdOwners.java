@@ -66,12 +66,11 @@ public record RowIdOwners(LedgerFiles files, String queryId) {
   private Optional<String> ownerInLedger(@Nullable String table) throws IOException {
     return Optional.ofNullable(files.load(queryId).newest())
         .filter(ledger -> ledger.attempts() != null && !ledger.attempts().isEmpty())
-        .filter(
-            ledger ->
-                table == null
-                    || ledger.entries().stream()
-                        .flatMap(entry -> entry.marks().stream())
-                        .anyMatch(mark -> Names.fold(mark.table()).equals(Names.fold(table))))
+        .filter(ledger ->
+            table == null
+                || ledger.entries().stream()
+                    .flatMap(entry -> entry.marks().stream())
+                    .anyMatch(mark -> Names.fold(mark.table()).equals(Names.fold(table))))
         .map(LedgerStorage.Stored::location)
         .filter(location -> !location.equals(files.location()));
   }

@@ -169,18 +169,15 @@ public final class ServerAudits implements Audits {
       throws SqlFailure, InterruptedException {
     LogAudit audit = byHost.get(host);
     // All streams share one connection for audits, and take turns on it.
-    return audit.inTurn(
-        () -> {
-          Mark.Identity server = audit.identify();
-          identities.put(host, server);
-          List<Mark> expectedHere =
-              marks.stream()
-                  .filter(mark -> !afterFailover || mark.isOfSameDatabase(server))
-                  .toList();
-          return expectedHere.isEmpty()
-              ? Set.of()
-              : audit.judge(expectedHere, newestMarks, server, result);
-        });
+    return audit.inTurn(() -> {
+      Mark.Identity server = audit.identify();
+      identities.put(host, server);
+      List<Mark> expectedHere =
+          marks.stream().filter(mark -> !afterFailover || mark.isOfSameDatabase(server)).toList();
+      return expectedHere.isEmpty()
+          ? Set.of()
+          : audit.judge(expectedHere, newestMarks, server, result);
+    });
   }
 
   /** The marks' tables that are suspended; null if a server could not be asked. */

@@ -117,11 +117,10 @@ public final class StreamChecks implements LedgerInput {
   public void open(CompletableFuture<?> earlierRunsClosed, long batch, boolean isNewCheckpoint) {
     run.begin(batch, isNewCheckpoint);
     updateFindings();
-    workQueue.run(
-        () -> {
-          earlierRunsClosed.join();
-          fileSync.runNow();
-        });
+    workQueue.run(() -> {
+      earlierRunsClosed.join();
+      fileSync.runNow();
+    });
   }
 
   /** Whether the files fail on the background thread, which may lack the stream's credentials. */
@@ -147,11 +146,10 @@ public final class StreamChecks implements LedgerInput {
   public void attempted(long batch, @Nullable Long rows, @Nullable IdDigest ids) {
     run.beganNoLaterThan(batch);
     if (rowIdCheck.isOn()) {
-      workQueue.run(
-          () -> {
-            rowIdCheck.add(batch, rows, ids);
-            fileSync.saveSoon();
-          });
+      workQueue.run(() -> {
+        rowIdCheck.add(batch, rows, ids);
+        fileSync.saveSoon();
+      });
     }
   }
 
@@ -227,11 +225,10 @@ public final class StreamChecks implements LedgerInput {
   public CompletableFuture<String> settle(boolean forceAudit) {
     var failure = new AtomicReference<>(JOB_DID_NOT_FINISH);
     return workQueue
-        .submit(
-            () -> {
-              catchUp(forceAudit);
-              failure.set(run.mayHaveUnloadedLedger() ? NOT_LOADED : keeper.auditFailure());
-            })
+        .submit(() -> {
+          catchUp(forceAudit);
+          failure.set(run.mayHaveUnloadedLedger() ? NOT_LOADED : keeper.auditFailure());
+        })
         .thenApply(ran -> failure.get());
   }
 
@@ -246,12 +243,11 @@ public final class StreamChecks implements LedgerInput {
   /** Does the last audit of a stream that has ended. Later acknowledgements are still recorded. */
   public CompletableFuture<?> end() {
     run.markEnded();
-    return workQueue.submit(
-        () -> {
-          fileSync.runNow(); // loads the ledger, if needed
-          keeper.end();
-          fileSync.runNow(); // saves the audit's result
-        });
+    return workQueue.submit(() -> {
+      fileSync.runNow(); // loads the ledger, if needed
+      keeper.end();
+      fileSync.runNow(); // saves the audit's result
+    });
   }
 
   /** Saves the ledger, and leaves its files to another run. */

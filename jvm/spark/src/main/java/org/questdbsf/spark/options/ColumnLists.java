@@ -13,9 +13,8 @@ public final class ColumnLists {
   public static Map<String, ColumnType> types(String text) {
     Map<String, ColumnType> types = new LinkedHashMap<>();
     typeNames(text)
-        .forEach(
-            (column, type) ->
-                types.put(column, ColumnType.parse(type, "column_types, column '" + column + "'")));
+        .forEach((column, type) ->
+            types.put(column, ColumnType.parse(type, "column_types, column '" + column + "'")));
     return types;
   }
 

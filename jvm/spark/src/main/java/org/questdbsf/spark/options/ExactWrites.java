@@ -71,11 +71,10 @@ public final class ExactWrites {
               + " Otherwise create the table first.");
     }
     obstacle(options)
-        .ifPresent(
-            setting -> {
-              throw OptionRules.conflict(
-                  "txnAppId and txnVersion cannot be used with %s; remove that option."
-                      .formatted(setting));
-            });
+        .ifPresent(setting -> {
+          throw OptionRules.conflict(
+              "txnAppId and txnVersion cannot be used with %s; remove that option."
+                  .formatted(setting));
+        });
   }
 }

@@ -45,23 +45,22 @@ public final class OptionDraft {
   public OptionDraft(Map<String, String> given, Use use) {
     this.use = use;
     Map<String, String> others = new TreeMap<>();
-    given.forEach(
-        (name, value) -> {
-          String key = name.toLowerCase(Locale.ROOT);
-          if (value == null || key.startsWith("_")) {
-            return; // Python's None, or Spark's own entry
-          }
-          if (BorrowedOptions.isIdle(key, use == Use.READ)) {
-            return;
-          }
-          if (key.equals(BorrowedOptions.MERGE_SCHEMA)) {
-            check(() -> take(SfOption.NEW_COLUMNS.key(), BorrowedOptions.newColumns(value)));
-          } else if (isKnown(key) && !ForeignAddress.isIn(key, value)) {
-            take(key, value);
-          } else {
-            others.put(key, value);
-          }
-        });
+    given.forEach((name, value) -> {
+      String key = name.toLowerCase(Locale.ROOT);
+      if (value == null || key.startsWith("_")) {
+        return; // Python's None, or Spark's own entry
+      }
+      if (BorrowedOptions.isIdle(key, use == Use.READ)) {
+        return;
+      }
+      if (key.equals(BorrowedOptions.MERGE_SCHEMA)) {
+        check(() -> take(SfOption.NEW_COLUMNS.key(), BorrowedOptions.newColumns(value)));
+      } else if (isKnown(key) && !ForeignAddress.isIn(key, value)) {
+        take(key, value);
+      } else {
+        others.put(key, value);
+      }
+    });
     others.forEach(this::offer);
   }
 

@@ -75,11 +75,10 @@ public final class ReadOptions {
     Map<String, String> pasted = new HashMap<>();
     SfOptions options = DerivedOptions.apply(SfOptions.parse(shared, pasted), shared);
     this.shared = options;
-    pasted.forEach(
-        (key, text) -> {
-          ReadOption option = ReadOption.named(key).orElseThrow();
-          values.putIfAbsent(option, option.type().parse(key, text));
-        });
+    pasted.forEach((key, text) -> {
+      ReadOption option = ReadOption.named(key).orElseThrow();
+      values.putIfAbsent(option, option.type().parse(key, text));
+    });
     OptionRules.requireAddr(options);
     OptionRules.zone(options);
     connection = connectionOf(options);

@@ -113,18 +113,17 @@ public final class SfOptions implements Serializable {
     options.ofReads = ofReads;
     OptionErrors refusals = new OptionErrors();
     Map<String, String> aside = new TreeMap<>();
-    given.forEach(
-        (name, value) -> {
-          if (value == null) {
-            return; // Python's None
-          }
-          String lower = name.toLowerCase(Locale.ROOT);
-          if (OTHER_FORMS.contains(lower)) {
-            aside.put(lower, value);
-          } else {
-            refusals.check(() -> readOne(name, value, options.values, ofReads != null));
-          }
-        });
+    given.forEach((name, value) -> {
+      if (value == null) {
+        return; // Python's None
+      }
+      String lower = name.toLowerCase(Locale.ROOT);
+      if (OTHER_FORMS.contains(lower)) {
+        aside.put(lower, value);
+      } else {
+        refusals.check(() -> readOne(name, value, options.values, ofReads != null));
+      }
+    });
     refusals.throwIfAny("");
     Setting connectString = options.values.remove(SfOption.CONNECT_STRING);
     try (var scope = options.ignoredWarnings().open()) {
@@ -313,11 +312,10 @@ public final class SfOptions implements Serializable {
     parsed.values().forEach((key, value) -> readKey(key, value, source));
     parsed
         .extras()
-        .forEach(
-            (name, value) ->
-                SfOption.named(name)
-                    .ifPresentOrElse(
-                        option -> merge(option, value, source), () -> ofReads.put(name, value)));
+        .forEach((name, value) ->
+            SfOption.named(name)
+                .ifPresentOrElse(
+                    option -> merge(option, value, source), () -> ofReads.put(name, value)));
     for (SfOption option : LOGIN_SECRETS) {
       if (text.isFile()
           && pasted.contains(option)
@@ -401,12 +399,11 @@ public final class SfOptions implements Serializable {
     SfOptions copy = commitOn().onDisk() ? without(SfOption.COMMIT_ON) : copy();
     copy.values
         .keySet()
-        .removeIf(
-            option ->
-                option == SfOption.SF_DIR
-                    || option.where() == SfOption.Where.STORE
-                    || option.where() == SfOption.Where.SF_DIR
-                    || option == SfOption.SENDER_ID);
+        .removeIf(option ->
+            option == SfOption.SF_DIR
+                || option.where() == SfOption.Where.STORE
+                || option.where() == SfOption.Where.SF_DIR
+                || option == SfOption.SENDER_ID);
     return copy;
   }
 

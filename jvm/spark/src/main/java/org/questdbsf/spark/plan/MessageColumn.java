@@ -64,14 +64,13 @@ public record MessageColumn(
     List<String> names = Stream.of(fields.fieldNames()).map(Names::fold).toList();
     Map<String, String> paths = new HashMap<>();
     MessageOptions.pairs(options, SfOption.JSON_FIELDS)
-        .forEach(
-            (name, path) -> {
-              if (!names.contains(Names.fold(name)) || paths.put(Names.fold(name), path) != null) {
-                throw OptionRules.invalid(
-                    "json_fields must name each field of json_schema at most once, before its path, but has '%s'. Fields: %s."
-                        .formatted(name, Sql.abbreviate(String.join(", ", fields.fieldNames()))));
-              }
-            });
+        .forEach((name, path) -> {
+          if (!names.contains(Names.fold(name)) || paths.put(Names.fold(name), path) != null) {
+            throw OptionRules.invalid(
+                "json_fields must name each field of json_schema at most once, before its path, but has '%s'. Fields: %s."
+                    .formatted(name, Sql.abbreviate(String.join(", ", fields.fieldNames()))));
+          }
+        });
     boolean addsIds = options.on(SfOption.EXACTLY_ONCE);
     if (addsIds && names.contains(TableSpec.ROW_ID)) {
       throw OptionRules.conflict(

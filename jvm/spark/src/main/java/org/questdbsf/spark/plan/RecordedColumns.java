@@ -90,17 +90,16 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
       RowPlan plan, SfOptions options, TableDescription table, Map<String, RecordedType> record) {
     Map<String, RecordedType> types = new HashMap<>();
     record.forEach((name, type) -> types.put(Names.fold(name), type));
-    return plan.withColumns(
-        column -> {
-          boolean designated = column.equals(plan.designated());
-          String name = designated ? table.designated().orElse("") : column.name();
-          RecordedType type = takesType(column) ? types.get(Names.fold(name)) : null;
-          if (type != null && type.orThrow().isWallClock()) {
-            checkZone(options, table, name, type);
-          }
-          boolean plain = type == null || isStoredAsUsual(column, options, type);
-          return column.with(plain ? null : new RecordedCast(type, session));
-        });
+    return plan.withColumns(column -> {
+      boolean designated = column.equals(plan.designated());
+      String name = designated ? table.designated().orElse("") : column.name();
+      RecordedType type = takesType(column) ? types.get(Names.fold(name)) : null;
+      if (type != null && type.orThrow().isWallClock()) {
+        checkZone(options, table, name, type);
+      }
+      boolean plain = type == null || isStoredAsUsual(column, options, type);
+      return column.with(plain ? null : new RecordedCast(type, session));
+    });
   }
 
   /**

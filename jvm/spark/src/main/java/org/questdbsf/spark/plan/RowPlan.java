@@ -177,20 +177,19 @@ public record RowPlan(
 
   /** Returns the plan with nanoseconds in those of these time columns whose table is not known. */
   public RowPlan withNanos(Predicate<String> columns) {
-    return withColumns(
-        column ->
-            column.choice == Choice.GUESSED
-                    && column.target.type() == QwpType.TIMESTAMP
-                    && columns.test(column.name)
-                ? new ColumnPlan(
-                    column.ordinal,
-                    column.name,
-                    column.source,
-                    ColumnType.of(QwpType.TIMESTAMP_NANOS),
-                    column.choice,
-                    column.declared,
-                    column.cast)
-                : column);
+    return withColumns(column ->
+        column.choice == Choice.GUESSED
+                && column.target.type() == QwpType.TIMESTAMP
+                && columns.test(column.name)
+            ? new ColumnPlan(
+                column.ordinal,
+                column.name,
+                column.source,
+                ColumnType.of(QwpType.TIMESTAMP_NANOS),
+                column.choice,
+                column.declared,
+                column.cast)
+            : column);
   }
 
   /** Where the type of a column comes from. */

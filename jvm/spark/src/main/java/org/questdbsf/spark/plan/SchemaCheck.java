@@ -244,14 +244,12 @@ public final class SchemaCheck {
     Map<String, ColumnType> byName =
         options.text(SfOption.COLUMN_TYPES).map(ColumnLists::types).orElse(Map.of());
     Map<Integer, ColumnType> chosen = new LinkedHashMap<>();
-    byName.forEach(
-        (name, type) -> {
-          if (chosen.put(find(name, SfOption.COLUMN_TYPES), type) != null) {
-            throw OptionRules.conflict(
-                "column_types names '%s' twice, because names ignore case; keep one."
-                    .formatted(name));
-          }
-        });
+    byName.forEach((name, type) -> {
+      if (chosen.put(find(name, SfOption.COLUMN_TYPES), type) != null) {
+        throw OptionRules.conflict(
+            "column_types names '%s' twice, because names ignore case; keep one.".formatted(name));
+      }
+    });
     for (String name : options.list(SfOption.SYMBOLS)) {
       ColumnType declared = chosen.put(find(name, SfOption.SYMBOLS), ColumnType.of(QwpType.SYMBOL));
       if (declared != null && declared.type() != QwpType.SYMBOL) {

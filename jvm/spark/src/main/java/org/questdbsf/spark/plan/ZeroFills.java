@@ -52,12 +52,11 @@ public final class ZeroFills {
         .filter(column -> table.columnType(column.name()).isEmpty())
         .filter(column -> areForbidden(options, column.target().type()))
         .findFirst()
-        .map(
-            column -> {
-              QwpType type = column.target().type();
-              String how = type == QwpType.BOOLEAN ? ofFlag : "change its entry in column_types to";
-              return rejection(table.name(), column.name(), type, how, "");
-            });
+        .map(column -> {
+          QwpType type = column.target().type();
+          String how = type == QwpType.BOOLEAN ? ofFlag : "change its entry in column_types to";
+          return rejection(table.name(), column.name(), type, how, "");
+        });
   }
 
   /** Whether the options forbid that older rows get false or 0 in a new column of this type. */

@@ -82,12 +82,11 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
     }
     return plain(key.children()[0], columns)
         .filter(column -> column.name().equals(designated))
-        .map(
-            column -> {
-              String time = column.expression();
-              String bucket = AggregateSql.bucket(column, function.bucketSeconds());
-              return new Part(column.computedBy(bucket).through(function), bucket, time, null);
-            });
+        .map(column -> {
+          String time = column.expression();
+          String bucket = AggregateSql.bucket(column, function.bucketSeconds());
+          return new Part(column.computedBy(bucket).through(function), bucket, time, null);
+        });
   }
 
   private static Optional<Part> function(AggregateFunc function, Map<String, ReadColumn> columns) {

@@ -96,13 +96,12 @@ public final class OwnReads {
   public OwnReads(
       Optional<List<QuestDbRead>> reads, String table, Supplier<ConnectSettings> target) {
     own =
-        reads.map(
-            all ->
-                all.stream()
-                    .map(Read::of)
-                    .distinct()
-                    .filter(read -> isOwn(read, table, target.get()))
-                    .toList());
+        reads.map(all ->
+            all.stream()
+                .map(Read::of)
+                .distinct()
+                .filter(read -> isOwn(read, table, target.get()))
+                .toList());
   }
 
   /** Whether one of these reads reaches the target of a write. The arguments are as above. */

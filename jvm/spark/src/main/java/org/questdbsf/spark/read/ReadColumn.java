@@ -125,9 +125,8 @@ public record ReadColumn(
   /** Whether the column is a number that is read as another type of number. */
   boolean isConvertedNumber() {
     return type()
-        .filter(
-            type ->
-                !type.isTime() && !type.isText() && !dataType.equals(byDefault(type, Nanos.LONG)))
+        .filter(type ->
+            !type.isTime() && !type.isText() && !dataType.equals(byDefault(type, Nanos.LONG)))
         .isPresent();
   }
 

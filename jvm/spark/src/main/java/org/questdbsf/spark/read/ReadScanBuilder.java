@@ -236,14 +236,12 @@ final class ReadScanBuilder
     boolean mayLackGroups =
         aggregation.groupByExpressions().length > 0 && PushdownRule.mayBeCorrelated();
     return Stream.of(aggregation.aggregateExpressions())
-        .anyMatch(
-            function ->
-                function instanceof Avg average
-                    ? Aggregates.column(average.column(), columns)
-                        .filter(column -> column.dataType().equals(DataTypes.LongType))
-                        .isPresent()
-                    : mayLackGroups
-                        && (function instanceof Count || function instanceof CountStar));
+        .anyMatch(function ->
+            function instanceof Avg average
+                ? Aggregates.column(average.column(), columns)
+                    .filter(column -> column.dataType().equals(DataTypes.LongType))
+                    .isPresent()
+                : mayLackGroups && (function instanceof Count || function instanceof CountStar));
   }
 
   private boolean fitsServer(Aggregates grouping) {

@@ -97,13 +97,12 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
             .map(ReadSource::named)
             .orElseGet(() -> ReadSource.query(asked.query().orElseThrow()));
     SourceLookup.Loaded loaded =
-        ignored.during(
-            () ->
-                SourceLookup.load(
-                    named,
-                    schemaServerOf(asked),
-                    asked.on(ReadOption.WAIT_FOR_WAL),
-                    asked.usesRecordedTypes()));
+        ignored.during(() ->
+            SourceLookup.load(
+                named,
+                schemaServerOf(asked),
+                asked.on(ReadOption.WAIT_FOR_WAL),
+                asked.usesRecordedTypes()));
     described = loaded.table();
     options = respell ? asked.with(Map.of("table", described.name())) : asked;
     source = respell ? ReadSource.named(described.name()) : named;
@@ -404,11 +403,10 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
     String change =
         used.stream()
             .map(ReadColumn::name)
-            .filter(
-                name ->
-                    !shape.columns().get(name).equals(now.columns().get(name))
-                        || (recorded.containsKey(name)
-                            && !recorded.get(name).equals(recordedNow.get(name))))
+            .filter(name ->
+                !shape.columns().get(name).equals(now.columns().get(name))
+                    || (recorded.containsKey(name)
+                        && !recorded.get(name).equals(recordedNow.get(name))))
             .map(name -> "column '" + name + "' is gone or has another type")
             .findFirst()
             .orElse(null);

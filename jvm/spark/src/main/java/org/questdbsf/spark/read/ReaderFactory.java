@@ -85,11 +85,10 @@ record ReaderFactory(
   private Map<String, Long> lookAgain(ReadServers servers) {
     return servers
         .tables()
-        .run(
-            (sql, host) -> {
-              SourceWait wait = new SourceWait(sql, host, servers.retry().cancellation());
-              return SourceTables.of(source, sql, host).afterRefresh(wait).awaitApplied(sql, host);
-            });
+        .run((sql, host) -> {
+          SourceWait wait = new SourceWait(sql, host, servers.retry().cancellation());
+          return SourceTables.of(source, sql, host).afterRefresh(wait).awaitApplied(sql, host);
+        });
   }
 
   @Override

@@ -72,17 +72,14 @@ record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements S
   static Optional<long[]> measure(Select rows, List<String> functions, ServerTables server) {
     String query =
         rows.limit() < 0 ? rows.aggregated(functions, "").sql() : rows.ofLimited(functions);
-    return server.run(
-        (sql, host) -> {
-          try {
-            return sql.queryAside(host, query).rows().stream()
-                .findFirst()
-                .map(SizeEstimate::numbers);
-          } catch (SqlFailure e) {
-            LOG.info("Planning goes on without a size: {}", e.describe());
-            return Optional.empty();
-          }
-        });
+    return server.run((sql, host) -> {
+      try {
+        return sql.queryAside(host, query).rows().stream().findFirst().map(SizeEstimate::numbers);
+      } catch (SqlFailure e) {
+        LOG.info("Planning goes on without a size: {}", e.describe());
+        return Optional.empty();
+      }
+    });
   }
 
   private static long[] numbers(List<Object> row) {
@@ -104,18 +101,17 @@ record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements S
     String ofUtf16 = "3L * (length(" + name + ") + 1)";
     return column
         .type()
-        .map(
-            type ->
-                switch (type.type()) {
-                  case VARCHAR ->
-                      column.serverType().equals("STRING")
-                          ? ofUtf16
-                          : "length_bytes(" + name + ") + 1L";
-                  case SYMBOL -> ofUtf16;
-                  case BINARY -> "length(" + name + ") + 1L";
-                  case DOUBLE_ARRAY, LONG_ARRAY -> ofArray(name, type);
-                  default -> null;
-                });
+        .map(type ->
+            switch (type.type()) {
+              case VARCHAR ->
+                  column.serverType().equals("STRING")
+                      ? ofUtf16
+                      : "length_bytes(" + name + ") + 1L";
+              case SYMBOL -> ofUtf16;
+              case BINARY -> "length(" + name + ") + 1L";
+              case DOUBLE_ARRAY, LONG_ARRAY -> ofArray(name, type);
+              default -> null;
+            });
   }
 
   /** Each inner array has a header of its own, which counts as two more elements. */

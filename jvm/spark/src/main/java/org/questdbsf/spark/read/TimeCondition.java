@@ -240,11 +240,10 @@ record TimeCondition(ReadColumn column, ZoneId session, TimeRanges within) {
     Function<ZoneOffset, TimeRanges> at =
         offset -> from.apply(instant.plusSeconds(offset.getTotalSeconds()));
     return changeNear(instant, session)
-        .map(
-            change -> {
-              var end = change.isGap() ? change.getDateTimeAfter() : change.getDateTimeBefore();
-              return spliced(change, from.apply(end.toInstant(ZoneOffset.UTC)), at);
-            })
+        .map(change -> {
+          var end = change.isGap() ? change.getDateTimeAfter() : change.getDateTimeBefore();
+          return spliced(change, from.apply(end.toInstant(ZoneOffset.UTC)), at);
+        })
         .orElseGet(() -> at.apply(session.getRules().getOffset(instant)));
   }
 

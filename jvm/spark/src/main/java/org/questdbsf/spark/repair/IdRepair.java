@@ -56,11 +56,10 @@ final class IdRepair {
     TableDescription table =
         io.describe(options)
             .filter(found -> found.dedupKeys().size() == 2 && NullIds.isAmong(found.dedupKeys()))
-            .orElseThrow(
-                () ->
-                    mismatch(
-                        "it lacks the keys of exactly_once=on. Run the stream, whose error says how"
-                            + " to add them"));
+            .orElseThrow(() ->
+                mismatch(
+                    "it lacks the keys of exactly_once=on. Run the stream, whose error says how"
+                        + " to add them"));
     try (Scratch scratch = new Scratch(io, options, table)) {
       scratch.create();
       if (tableField != null) {

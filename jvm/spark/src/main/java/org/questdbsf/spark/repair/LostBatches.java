@@ -173,11 +173,10 @@ final class LostBatches {
           ends.stream()
               .filter(line -> line.startsWith(name))
               .findAny()
-              .orElseThrow(
-                  () ->
-                      OptionRules.unsupported(
-                          "Cannot find the offsets of sources with names. Read the micro-batches %s to %s yourself, and pass their rows to write()."
-                              .formatted(first(), last)))
+              .orElseThrow(() ->
+                  OptionRules.unsupported(
+                      "Cannot find the offsets of sources with names. Read the micro-batches %s to %s yourself, and pass their rows to write()."
+                          .formatted(first(), last)))
               .substring(name.length());
     }
     return "[%s,%s]".formatted(start.get("offsets").get(source), end.equals("-") ? null : end);

@@ -23,10 +23,9 @@ public record ExecutorId(String host, String id) implements Serializable, Compar
     String id = env.executorId();
     return new ExecutorId(
         Sessions.host(env)
-            .or(
-                () ->
-                    Optional.ofNullable(
-                        id.equals("driver") ? env.conf().get("spark.driver.host", null) : null))
+            .or(() ->
+                Optional.ofNullable(
+                    id.equals("driver") ? env.conf().get("spark.driver.host", null) : null))
             .orElseGet(ExecutorId::localHost),
         id);
   }

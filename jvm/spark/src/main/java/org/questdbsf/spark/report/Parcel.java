@@ -48,9 +48,8 @@ public final class Parcel {
   /** The values of those objects that are parcels of this class, in their order. */
   public static <T> List<T> open(List<?> objects, Class<T> type) {
     return objects.parallelStream() // a commit waits for the parcels of all its tasks
-        .filter(
-            object ->
-                object instanceof Map.Entry<?, ?> parcel && type.getName().equals(parcel.getKey()))
+        .filter(object ->
+            object instanceof Map.Entry<?, ?> parcel && type.getName().equals(parcel.getKey()))
         .map(parcel -> type.cast(read((byte[]) ((Map.Entry<?, ?>) parcel).getValue())))
         .toList();
   }

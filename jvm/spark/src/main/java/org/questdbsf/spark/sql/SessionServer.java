@@ -26,12 +26,11 @@ final class SessionServer {
 
   static ReadOptions of(SparkSession spark, Map<String, String> options) {
     Map<String, String> given = new TreeMap<>();
-    options.forEach(
-        (key, value) -> {
-          if (value != null) {
-            given.put(key.toLowerCase(Locale.ROOT), value);
-          }
-        });
+    options.forEach((key, value) -> {
+      if (value != null) {
+        given.put(key.toLowerCase(Locale.ROOT), value);
+      }
+    });
     if (Stream.of("addr", "host", "port", "connect_string").anyMatch(given::containsKey)) {
       return ReadOptions.ofStatement(options);
     }
@@ -60,25 +59,23 @@ final class SessionServer {
   private static Map<String, ReadOptions> inCatalogs(
       Map<String, String> settings, Map<String, String> given) {
     Map<String, ReadOptions> byName = new TreeMap<>();
-    settings.forEach(
-        (key, value) -> {
-          if (key.startsWith(CATALOGS) && value.strip().equals(CATALOG_CLASS)) {
-            Map<String, String> all = new CatalogOptions(below(key + ".", settings)).forStatement();
-            all.putAll(given);
-            byName.put(key.substring(CATALOGS.length()), ReadOptions.ofStatement(all));
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (key.startsWith(CATALOGS) && value.strip().equals(CATALOG_CLASS)) {
+        Map<String, String> all = new CatalogOptions(below(key + ".", settings)).forStatement();
+        all.putAll(given);
+        byName.put(key.substring(CATALOGS.length()), ReadOptions.ofStatement(all));
+      }
+    });
     return byName;
   }
 
   private static Map<String, String> below(String prefix, Map<String, String> settings) {
     Map<String, String> own = new TreeMap<>();
-    settings.forEach(
-        (key, value) -> {
-          if (key.startsWith(prefix)) {
-            own.put(key.substring(prefix.length()), value);
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (key.startsWith(prefix)) {
+        own.put(key.substring(prefix.length()), value);
+      }
+    });
     return own;
   }
 }

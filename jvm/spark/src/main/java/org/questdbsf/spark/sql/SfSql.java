@@ -50,14 +50,13 @@ public final class SfSql {
     Consumer<Warning> warnings = ReadWarning.ofStatement(ignored);
     ignored.withoutEffect().forEach(warnings);
     StatementResult result =
-        ignored.during(
-            () ->
-                StatementRun.run(
-                    sql,
-                    settings.connection(),
-                    EngineContext.shared(),
-                    settings.on(ReadOption.WAIT_FOR_WAL),
-                    warnings));
+        ignored.during(() ->
+            StatementRun.run(
+                sql,
+                settings.connection(),
+                EngineContext.shared(),
+                settings.on(ReadOption.WAIT_FOR_WAL),
+                warnings));
     Map<String, RecordedType> recorded =
         settings.usesRecordedTypes()
             ? ignored.during(() -> result.recordedTypes(sql, settings.connection()))

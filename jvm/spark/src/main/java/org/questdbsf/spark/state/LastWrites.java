@@ -101,10 +101,8 @@ final class LastWrites {
         .max(Comparator.comparingLong(Outcome::writeNumber))
         .filter(last -> death.needsAttention() && last.failure != null)
         .filter(last -> last.failure.table() != null)
-        .filter(
-            last ->
-                FailureCause.codeOf(last.failure.cause())
-                    .equals(FailureCause.codeOf(death.cause())))
+        .filter(last ->
+            FailureCause.codeOf(last.failure.cause()).equals(FailureCause.codeOf(death.cause())))
         .map(last -> death.withAdvice(last.verdict().advice()))
         .orElse(death);
   }

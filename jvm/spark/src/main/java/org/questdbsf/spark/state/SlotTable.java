@@ -168,9 +168,8 @@ final class SlotTable {
   /** Whether tasks of these groups have committed the rows in the adopted slot. */
   boolean wasCommittedBy(Adoption adoption, Set<String> groupKeys) {
     return entriesAt(adoption.place()).stream()
-        .anyMatch(
-            entry ->
-                groupKeys.contains(entry.group.key) && entry.toWaitingSlot().holdsCommittedRows());
+        .anyMatch(entry ->
+            groupKeys.contains(entry.group.key) && entry.toWaitingSlot().holdsCommittedRows());
   }
 
   /** Releases the rows that a snapshot shows as delivered. Snapshots may arrive out of order. */

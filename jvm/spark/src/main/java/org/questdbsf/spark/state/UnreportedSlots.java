@@ -80,10 +80,9 @@ final class UnreportedSlots {
   /** Removes the slots on the reporter's disk, if it has scanned that disk since their loss. */
   void removeCoveredBy(OrderReport report) {
     long lastLossBeforeScan = report.losses();
-    slots.removeIf(
-        slot ->
-            lastLossBeforeScan >= slot.lossSequence
-                && slot.entry.isOn(report.executor().host(), report.disk()));
+    slots.removeIf(slot ->
+        lastLossBeforeScan >= slot.lossSequence
+            && slot.entry.isOn(report.executor().host(), report.disk()));
   }
 
   void removeIf(Predicate<Entry> gone) {

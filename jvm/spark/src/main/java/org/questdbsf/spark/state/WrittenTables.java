@@ -92,12 +92,11 @@ public final class WrittenTables {
   List<OnServer> copy(@Nullable String table) {
     return servers.values().stream()
         .filter(server -> table == null || server.covers(table))
-        .map(
-            server ->
-                new OnServer(
-                    server.login,
-                    Set.copyOf(server.hosts),
-                    table == null ? Set.copyOf(server.tables) : Set.of(Names.fold(table))))
+        .map(server ->
+            new OnServer(
+                server.login,
+                Set.copyOf(server.hosts),
+                table == null ? Set.copyOf(server.tables) : Set.of(Names.fold(table))))
         .toList();
   }
 

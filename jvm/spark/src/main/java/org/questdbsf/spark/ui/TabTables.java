@@ -49,16 +49,15 @@ record TabTables(List<Shown> writes, Times times) {
         "Staged writes in progress",
         List.of("Table", "Operation", "Current step", "Step duration", "Total duration"),
         steps.stream()
-            .map(
-                step ->
-                    Html.of(
-                        "<tr><td>%s</td><td>%s</td><td><b"
-                            + " data-step>%s</b></td><td>%s</td><td>%s</td></tr>",
-                        step.table(),
-                        step.operation(),
-                        step.name(),
-                        times.since(step.since()),
-                        times.since(step.began())))
+            .map(step ->
+                Html.of(
+                    "<tr><td>%s</td><td>%s</td><td><b"
+                        + " data-step>%s</b></td><td>%s</td><td>%s</td></tr>",
+                    step.table(),
+                    step.operation(),
+                    step.name(),
+                    times.since(step.since()),
+                    times.since(step.began())))
             .toList());
   }
 
@@ -94,11 +93,10 @@ record TabTables(List<Shown> writes, Times times) {
                     SfMetric.ROWS_REPLAYED,
                     SfMetric.ROWS_DROPPED,
                     SfMetric.RECONNECTS_SUCCEEDED)
-                .map(
-                    metric ->
-                        Html.of(
-                            "<td data-metric=\"%s\" data-value=\"%s\">%s</td>",
-                            metric.key(), one.get(metric), Amounts.count(one.get(metric))))));
+                .map(metric ->
+                    Html.of(
+                        "<td data-metric=\"%s\" data-value=\"%s\">%s</td>",
+                        metric.key(), one.get(metric), Amounts.count(one.get(metric))))));
   }
 
   /** Those of the active writes, the unhealthy first. A removed one shows while it has rows. */
@@ -170,18 +168,17 @@ record TabTables(List<Shown> writes, Times times) {
         "Recent errors, warnings and health changes",
         List.of("Time", "Code", "Write", "Executor", "Message"),
         events.stream()
-            .map(
-                event ->
-                    Html.of(
-                        "<tr data-event><td class=\"text-nowrap\">%s</td><td"
-                            + " class=\"text-nowrap\"><code>%s</code></td><td>%s</td><td>%s</td><td"
-                            + " class=\"sf-text\">%s%s</td></tr>",
-                        times.clock(event.at()),
-                        code(event),
-                        titles.getOrDefault(event.queryId(), event.queryId()),
-                        Objects.toString(event.executorId(), "driver"),
-                        warningCode(event),
-                        times.localized(event.message())))
+            .map(event ->
+                Html.of(
+                    "<tr data-event><td class=\"text-nowrap\">%s</td><td"
+                        + " class=\"text-nowrap\"><code>%s</code></td><td>%s</td><td>%s</td><td"
+                        + " class=\"sf-text\">%s%s</td></tr>",
+                    times.clock(event.at()),
+                    code(event),
+                    titles.getOrDefault(event.queryId(), event.queryId()),
+                    Objects.toString(event.executorId(), "driver"),
+                    warningCode(event),
+                    times.localized(event.message())))
             .toList());
   }
 

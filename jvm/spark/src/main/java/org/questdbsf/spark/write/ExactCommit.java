@@ -80,17 +80,16 @@ final class ExactCommit {
       return;
     }
     run.commitHistory(context)
-        .ifPresent(
-            batch -> {
-              AppendKey.Kind kind =
-                  run.settings().streaming() ? AppendKey.Kind.SINK : AppendKey.Kind.FOREACH_BATCH;
-              long writer =
-                  kind == AppendKey.Kind.SINK
-                      ? 0
-                      : options.text(SfOption.SENDER_ID).map(FrameHash::of).orElse(0L);
-              key = new AppendKey(kind, run.shownAs(), batch.number(), writer, batch.input());
-              history = batch.history();
-            });
+        .ifPresent(batch -> {
+          AppendKey.Kind kind =
+              run.settings().streaming() ? AppendKey.Kind.SINK : AppendKey.Kind.FOREACH_BATCH;
+          long writer =
+              kind == AppendKey.Kind.SINK
+                  ? 0
+                  : options.text(SfOption.SENDER_ID).map(FrameHash::of).orElse(0L);
+          key = new AppendKey(kind, run.shownAs(), batch.number(), writer, batch.input());
+          history = batch.history();
+        });
     if (options.isSet(SfOption.TXN_VERSION)) {
       history = history.ofVersion(key);
       key = AppendKey.ofVersion(options.get(SfOption.TXN_APP_ID), ExactWrites.version(options));
@@ -294,10 +293,9 @@ final class ExactCommit {
     return !run.settings().holdsAllRows()
         ? reports
         : reports.stream()
-            .map(
-                report ->
-                    new TaskReport(
-                        TaskReport.Output.NONE, report.snapshot(), report.events(), report.order()))
+            .map(report ->
+                new TaskReport(
+                    TaskReport.Output.NONE, report.snapshot(), report.events(), report.order()))
             .toList();
   }
 

@@ -121,11 +121,10 @@ final class SfBatchWrite implements BatchWrite {
       SfCommitMessage.settle(run, messages);
       if (staged == null) {
         job.commitHeld(() -> exact.commit(SfCommitMessage.mayHaveOtherAttempts(messages)));
-        StagedRun.afterCommit(
-            () -> {
-              review(messages, run.options().target());
-              committed(messages);
-            });
+        StagedRun.afterCommit(() -> {
+          review(messages, run.options().target());
+          committed(messages);
+        });
       } else {
         review(messages, null);
         job.commitStaged(SfCommitMessage.sent(messages));

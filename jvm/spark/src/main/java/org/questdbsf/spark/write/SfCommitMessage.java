@@ -173,9 +173,8 @@ record SfCommitMessage(
     List<Collisions> collisions = messages.stream().map(SfCommitMessage::collisions).toList();
     warnings.addAll(MistakeWatch.of(run).add(run.settings(), collisions, seen, warnings));
     BadMessages.warning(run.settings(), messages).ifPresent(warnings::add);
-    warnings.forEach(
-        warning ->
-            registry.warn(run, warning.reworded(text -> run.options().target() + ": " + text)));
+    warnings.forEach(warning ->
+        registry.warn(run, warning.reworded(text -> run.options().target() + ": " + text)));
     List<TextColumn> texts = messages.stream().flatMap(one -> one.textColumns.stream()).toList();
     MistakeWatch.of(run)
         .addTextColumns(run.settings(), texts)

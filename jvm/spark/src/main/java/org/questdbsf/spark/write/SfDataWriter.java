@@ -137,11 +137,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     metrics.showFinal();
     String query = task.ref().queryId();
     HookWarnings.shared()
-        .announce(
-            warning ->
-                lanes.enqueue(
-                    SfEvent.ofWarning(
-                        task.clock().now(), query, warning.code(), warning.message())));
+        .announce(warning ->
+            lanes.enqueue(
+                SfEvent.ofWarning(task.clock().now(), query, warning.code(), warning.message())));
     TaskReport report = lanes.report(counts());
     lanes.release(true);
     LaneTotals totals = output.totals();

@@ -15,9 +15,8 @@ import org.questdbsf.spark.ui.QuestDbTab;
 record StreamStarter(WriteRequest request, WriteChecks checks, @Nullable Arrangement arrangement) {
 
   WriteRun runOfBatch() {
-    return SinkException.raisedInQuery(
-        () ->
-            request.table().correcting(this::findOrStart, this::outputMode, this::checkOutputMode));
+    return SinkException.raisedInQuery(() ->
+        request.table().correcting(this::findOrStart, this::outputMode, this::checkOutputMode));
   }
 
   private WriteRun findOrStart() {

@@ -47,11 +47,10 @@ final class TinyTasks {
         destination == null || !mayShuffle(context, run)
             ? Optional.empty()
             : Hook.GATHER
-                .attempt(
-                    () ->
-                        GatherRule.choice(
-                            keyOf(destination, run.options()),
-                            writers > 0 ? () -> new Choice(run) : null))
+                .attempt(() ->
+                    GatherRule.choice(
+                        keyOf(destination, run.options()),
+                        writers > 0 ? () -> new Choice(run) : null))
                 .map(Choice.class::cast);
     String target = run.options().target();
     if (choice.isPresent()) {

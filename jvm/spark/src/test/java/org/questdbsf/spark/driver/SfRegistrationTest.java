@@ -46,12 +46,11 @@ class SfRegistrationTest {
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch go = new CountDownLatch(1);
     try (SfRegistration registration =
-        started(
-            event -> {
-              heard.add(event.message());
-              busy.countDown();
-              awaitQuietly(go);
-            })) {
+        started(event -> {
+          heard.add(event.message());
+          busy.countDown();
+          awaitQuietly(go);
+        })) {
       registration.offer(event(0), outcome);
       assertTrue(busy.await(WAIT_SECONDS, TimeUnit.SECONDS));
       for (int i = 1; i <= 5; i++) {
@@ -71,11 +70,10 @@ class SfRegistrationTest {
   void anExceptionIsCountedAndTheNextEventIsDelivered() throws InterruptedException {
     CountDownLatch second = new CountDownLatch(2);
     try (SfRegistration registration =
-        started(
-            event -> {
-              second.countDown();
-              throw new IllegalStateException("at " + event.message());
-            })) {
+        started(event -> {
+          second.countDown();
+          throw new IllegalStateException("at " + event.message());
+        })) {
       assertNull(registration.lastFailure());
       registration.offer(event(1), outcome);
       registration.offer(event(2), outcome);
@@ -93,12 +91,11 @@ class SfRegistrationTest {
     CountDownLatch never = new CountDownLatch(1);
     AtomicInteger calls = new AtomicInteger();
     SfRegistration registration =
-        started(
-            event -> {
-              calls.incrementAndGet();
-              busy.countDown();
-              awaitQuietly(never);
-            });
+        started(event -> {
+          calls.incrementAndGet();
+          busy.countDown();
+          awaitQuietly(never);
+        });
     registration.offer(event(1), outcome);
     registration.offer(event(2), outcome);
     assertTrue(busy.await(WAIT_SECONDS, TimeUnit.SECONDS));

@@ -36,15 +36,13 @@ class HookTest {
   @Test
   void aFailedHookWarnsOnceAndQuotesNoSecret() {
     assertFalse(
-        Hook.GATHER.run(
-            () -> {
-              throw new IllegalArgumentException("password=hunter2");
-            }));
+        Hook.GATHER.run(() -> {
+          throw new IllegalArgumentException("password=hunter2");
+        }));
     assertFalse(
-        Hook.GATHER.run(
-            () -> {
-              throw new NoSuchMethodError("copy");
-            }));
+        Hook.GATHER.run(() -> {
+          throw new NoSuchMethodError("copy");
+        }));
     List<Warning> warnings = warnings();
     Warnings.assertOnly(warnings, WarningCode.SPARK_HOOK_FAILED, "IllegalArgumentException");
     assertFalse(warnings.get(0).message().contains("hunter2"));
@@ -55,17 +53,15 @@ class HookTest {
     assertThrows(
         InterruptedException.class,
         () ->
-            Hook.STREAM.attempt(
-                () -> {
-                  throw new InvocationTargetException(new InterruptedException());
-                }));
+            Hook.STREAM.attempt(() -> {
+              throw new InvocationTargetException(new InterruptedException());
+            }));
     assertThrows(
         SfException.class,
         () ->
-            Hook.PLAN.run(
-                () -> {
-                  throw OptionRules.unsupported("refused");
-                }));
+            Hook.PLAN.run(() -> {
+              throw OptionRules.unsupported("refused");
+            }));
     assertThrows(AnalysisException.class, () -> Hook.ROWS.attempt(() -> DataType.fromDDL("<")));
     assertEquals(List.of(), warnings());
   }

@@ -153,11 +153,10 @@ class IdleJobTest {
         context
             .range(0, 2, 1, 2)
             .toJavaRDD()
-            .foreachAsync(
-                row -> {
-                  BUSY_CORES.release();
-                  TASKS_MAY_END.acquire();
-                });
+            .foreachAsync(row -> {
+              BUSY_CORES.release();
+              TASKS_MAY_END.acquire();
+            });
     try {
       BUSY_CORES.acquire(2);
       takeEvents();

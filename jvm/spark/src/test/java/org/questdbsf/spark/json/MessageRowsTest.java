@@ -231,13 +231,11 @@ class MessageRowsTest {
             "1"::repeat,
             (16 << 20) - 8,
             n -> '"' + "a".repeat(n) + '"');
-    limits.forEach(
-        (most, value) -> {
-          parse(rows, message(value.apply(most)));
-          var fault =
-              assertThrows(RowFault.class, () -> parse(rows, message(value.apply(most + 1))));
-          assertTrue(fault.detail().contains("limit"), fault.detail());
-        });
+    limits.forEach((most, value) -> {
+      parse(rows, message(value.apply(most)));
+      var fault = assertThrows(RowFault.class, () -> parse(rows, message(value.apply(most + 1))));
+      assertTrue(fault.detail().contains("limit"), fault.detail());
+    });
   }
 
   @Test

@@ -80,12 +80,11 @@ class GaugesTest {
     executor
         .pools
         .publisher()
-        .connect(
-            report -> {
-              if (report.snapshot().metrics().get(SfMetric.DRAINERS_SUCCEEDED) == 1) {
-                firstWithDrain.compareAndSet(null, report.snapshot());
-              }
-            });
+        .connect(report -> {
+          if (report.snapshot().metrics().get(SfMetric.DRAINERS_SUCCEEDED) == 1) {
+            firstWithDrain.compareAndSet(null, report.snapshot());
+          }
+        });
     executor.pools.getOrCreatePool(
         Planned.stream(
             "q", Planned.store(dir, "addr", addr, "table", table, "drain_orphans", "own")));

@@ -37,18 +37,16 @@ class HousekeeperTest {
     for (int i = 0; i < SLOW; i++) {
       int lane = i;
       opening.add(
-          housekeeper.call(
-              () -> {
-                waiting.countDown();
-                goOn.await();
-                return lane;
-              }));
-      housekeeper.runAsync(
-          () -> {
+          housekeeper.call(() -> {
             waiting.countDown();
-            awaitQuietly(goOn);
-            closed.countDown();
-          });
+            goOn.await();
+            return lane;
+          }));
+      housekeeper.runAsync(() -> {
+        waiting.countDown();
+        awaitQuietly(goOn);
+        closed.countDown();
+      });
     }
     waiting.await();
     assertEquals("opened", housekeeper.call(() -> "opened").get());
@@ -86,15 +84,13 @@ class HousekeeperTest {
   void failedWorkThatRunsOnceIsLoggedWithoutPromisingARetry() throws Exception {
     CountDownLatch logged = new CountDownLatch(1);
     String log =
-        Logs.of(
-            () -> {
-              housekeeper.soon(
-                  () -> {
-                    throw new IllegalStateException("broken");
-                  });
-              housekeeper.soon(logged::countDown); // the same thread runs both
-              logged.await();
-            });
+        Logs.of(() -> {
+          housekeeper.soon(() -> {
+            throw new IllegalStateException("broken");
+          });
+          housekeeper.soon(logged::countDown); // the same thread runs both
+          logged.await();
+        });
     String line = log.lines().filter(one -> one.contains("ERROR Housekeeper")).findFirst().get();
     assertFalse(line.contains("retr"), line);
   }

@@ -202,10 +202,9 @@ class ReporterTest {
     Loan loan = executor.borrow(settings).publishRow();
     loan.abort();
     loan.task().enqueue(event("one"));
-    publisher.connect(
-        report -> {
-          throw new IOException("the driver is away");
-        });
+    publisher.connect(report -> {
+      throw new IOException("the driver is away");
+    });
     publisher.publishAll();
     publisher.connect(received::add);
     publisher.publishAll();

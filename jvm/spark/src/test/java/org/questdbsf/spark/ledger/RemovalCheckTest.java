@@ -94,13 +94,12 @@ class RemovalCheckTest extends WithTestServer {
     restartAt(7);
     restartAt(7);
     assertEquals(expected, warnings.size(), warnings::toString);
-    warnings.forEach(
-        one ->
-            Warnings.assertOnly(
-                List.of(one),
-                WarningCode.DELETED_ROWS_MAY_RETURN,
-                "Micro-batch 7 ",
-                "2026-01-01T00:00:00Z"));
+    warnings.forEach(one ->
+        Warnings.assertOnly(
+            List.of(one),
+            WarningCode.DELETED_ROWS_MAY_RETURN,
+            "Micro-batch 7 ",
+            "2026-01-01T00:00:00Z"));
   }
 
   @Test

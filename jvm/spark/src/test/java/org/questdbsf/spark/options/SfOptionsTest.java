@@ -98,9 +98,8 @@ class SfOptionsTest {
             "http://h/", "http://h:1",
             "::1", "[::1]:1",
             "['a', 'b']", "a:1,b:1")
-        .forEach(
-            (host, addr) ->
-                assertEquals(addr, of("addr", null, "Host", host, "port", "1").get(SfOption.ADDR)));
+        .forEach((host, addr) ->
+            assertEquals(addr, of("addr", null, "Host", host, "port", "1").get(SfOption.ADDR)));
     assertEquals("h:2", of("addr", null, "host", "h:2").get(SfOption.ADDR));
     refused(ErrorCode.CONFIG_CONFLICT, set("port", "1"), "addr", "port");
     refused(ErrorCode.CONFIG_CONFLICT, set("addr", null, "host", "h:2", "port", "1"), "port");

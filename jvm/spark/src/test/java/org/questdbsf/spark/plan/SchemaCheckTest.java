@@ -392,18 +392,17 @@ class SchemaCheckTest {
   void theRestOfTheTimestampsStructFollowsUnsupported() {
     String time = "w_start TIMESTAMP (designated)";
     Map.of("error", time + ", w_end TIMESTAMP", "skip", time, "json", "w VARCHAR, " + time)
-        .forEach(
-            (unsupported, columns) ->
-                assertEquals(
-                    columns,
-                    plan(
-                            "w struct<start:timestamp,end:timestamp>",
-                            null,
-                            "timestamp",
-                            "w.start",
-                            "unsupported",
-                            unsupported)
-                        .describe()));
+        .forEach((unsupported, columns) ->
+            assertEquals(
+                columns,
+                plan(
+                        "w struct<start:timestamp,end:timestamp>",
+                        null,
+                        "timestamp",
+                        "w.start",
+                        "unsupported",
+                        unsupported)
+                    .describe()));
   }
 
   @Test

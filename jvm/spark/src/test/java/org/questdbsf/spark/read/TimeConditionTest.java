@@ -116,13 +116,12 @@ class TimeConditionTest {
             "QUARTER", DateTimeUtils::getQuarter,
             "MONTH", DateTimeUtils::getMonth,
             "DAY", DateTimeUtils::getDayOfMonth);
-    fields.forEach(
-        (name, field) ->
-            compare(
-                condition,
-                new Extract(name, date),
-                IntegerType,
-                time -> field.applyAsInt(DateTimeUtils.microsToDays(time, zone))));
+    fields.forEach((name, field) ->
+        compare(
+            condition,
+            new Extract(name, date),
+            IntegerType,
+            time -> field.applyAsInt(DateTimeUtils.microsToDays(time, zone))));
     DateTrunc day = DateTrunc.of("day", zone).orElseThrow();
     Expression[] argument = {TS};
     Expression call = new UserDefinedScalarFunc(day.name(), day.canonicalName(), argument);

@@ -174,11 +174,10 @@ final class Job {
     } else {
       write = world.ask(this::writeBegan);
     }
-    world.post(
-        state -> {
-          Health found = world.attempt(this);
-          state.writeChecked(write, spec, "started", found.cause(), found.causeKind());
-        });
+    world.post(state -> {
+      Health found = world.attempt(this);
+      state.writeChecked(write, spec, "started", found.cause(), found.causeKind());
+    });
     if (isStream() && world.oneIn(2)) {
       look();
     }
@@ -205,12 +204,10 @@ final class Job {
         CompletableFuture.completedFuture(null),
         kind == WriteSpec.Kind.SINK ? Long.MAX_VALUE : checkpoint.nextBatch,
         runs == 1);
-    world.post(
-        state -> {
-          stream =
-              state.streamBegan(spec, id, checks, checks.findings(), shown -> displayed = shown);
-          write = writeBegan(state);
-        });
+    world.post(state -> {
+      stream = state.streamBegan(spec, id, checks, checks.findings(), shown -> displayed = shown);
+      write = writeBegan(state);
+    });
     checks.writesTo(spec.settings().config().connectSettings(), kind == WriteSpec.Kind.SINK);
   }
 

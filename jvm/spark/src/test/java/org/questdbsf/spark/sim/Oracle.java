@@ -148,15 +148,14 @@ final class Oracle {
           job);
     }
     snapshot(job)
-        .ifPresent(
-            query -> {
-              forbid(
-                  (job.running || query.isIll()) && !hasCause(job, verdict),
-                  Count.FALSE_ALARMS,
-                  "the cause has ended",
-                  verdict.health());
-              checkSurfaces(job, query);
-            });
+        .ifPresent(query -> {
+          forbid(
+              (job.running || query.isIll()) && !hasCause(job, verdict),
+              Count.FALSE_ALARMS,
+              "the cause has ended",
+              verdict.health());
+          checkSurfaces(job, query);
+        });
   }
 
   private boolean hasCause(Job job, Verdict verdict) {

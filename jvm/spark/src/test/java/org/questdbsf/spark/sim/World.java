@@ -427,11 +427,10 @@ final class World implements Scheduler, DriverState.Output {
   }
 
   void post(Consumer<DriverState> event) {
-    ask(
-        state -> {
-          event.accept(state);
-          return null;
-        });
+    ask(state -> {
+      event.accept(state);
+      return null;
+    });
   }
 
   long nextNumber() {

@@ -111,12 +111,11 @@ class DriverStateTest {
   private long bytesForEachTask(int executors) {
     List<TaskReport> batch =
         IntStream.range(0, executors)
-            .mapToObj(
-                n ->
-                    new Reports("host" + n, "e" + n)
-                        .wrote(1, new TaskReport.Part("/sf/a", 5, executors, 1))
-                        .drained("/sf/b", 1)
-                        .build())
+            .mapToObj(n ->
+                new Reports("host" + n, "e" + n)
+                    .wrote(1, new TaskReport.Part("/sf/a", 5, executors, 1))
+                    .drained("/sf/b", 1)
+                    .build())
             .toList();
     ThreadMXBean thread = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = thread.getCurrentThreadAllocatedBytes();

@@ -100,9 +100,8 @@ class StagedFailuresTest {
   @CsvSource({"UNCHANGED", "UNKNOWN"})
   void noDeletionHidesAFailedWrite(TargetState table) {
     TestDriver.Write write = fail(inBatch(0, "t"), conflict(table));
-    driver.post(
-        state ->
-            state.unregistered().endedIn(run, driver.find("s"), deletion(), 0, failedDelete()));
+    driver.post(state ->
+        state.unregistered().endedIn(run, driver.find("s"), deletion(), 0, failedDelete()));
     driver.post(state -> state.unregistered().endedIn(run, driver.find("s"), deletion(), 0, null));
     assertEquals(State.FAILED, write.verdict().state());
   }

@@ -66,11 +66,10 @@ public final class TestDriver implements DriverState.Output {
   }
 
   void post(Consumer<DriverState> event) {
-    ask(
-        driver -> {
-          event.accept(driver);
-          return null;
-        });
+    ask(driver -> {
+      event.accept(driver);
+      return null;
+    });
   }
 
   /** Begins a batch write, or a stream whose {@code sf_dir} was found empty. */
@@ -82,22 +81,20 @@ public final class TestDriver implements DriverState.Output {
   private Write begin(QueryState known, WriteSpec spec) {
     Write write =
         new Write(
-            ask(
-                driver -> {
-                  boolean opens = known == null && spec.kind() != WriteSpec.Kind.BATCH;
-                  return driver.writeBegan(
-                      opens
-                          ? driver.streamBegan(
-                              spec, null, null, Findings.NONE, verdict -> verdictsShown++)
-                          : known,
-                      spec);
-                }));
+            ask(driver -> {
+              boolean opens = known == null && spec.kind() != WriteSpec.Kind.BATCH;
+              return driver.writeBegan(
+                  opens
+                      ? driver.streamBegan(
+                          spec, null, null, Findings.NONE, verdict -> verdictsShown++)
+                      : known,
+                  spec);
+            }));
     post(driver -> driver.writeChecked(write.handle, spec, "started", null, CauseKind.OTHER));
     if (spec.hasSlots()) {
-      post(
-          driver ->
-              driver.slots.recordSurvey(
-                  write.handle.destination.group, new Reports("0").found().build().snapshot()));
+      post(driver ->
+          driver.slots.recordSurvey(
+              write.handle.destination.group, new Reports("0").found().build().snapshot()));
       post(driver -> driver.lookEnded(spec, List.of()));
     }
     return write;

@@ -256,9 +256,8 @@ class VerdictTest {
 
   @Test
   void aLostConnectionShowsIfAnAnswerHasOutdatedTheFailedAttempts() {
-    write.apply(
-        (state, own) ->
-            state.serverTried(own.connectSettings, reconnecting("HTTP 401", CauseKind.LOGIN, 1)));
+    write.apply((state, own) ->
+        state.serverTried(own.connectSettings, reconnecting("HTTP 401", CauseKind.LOGIN, 1)));
     write.apply((state, own) -> state.serverTried(own.connectSettings, Health.OK));
     after(new Reports("1").health(reconnecting("connection lost", 0)));
     assertEquals("connection lost (executor 1)", write.verdict().cause());

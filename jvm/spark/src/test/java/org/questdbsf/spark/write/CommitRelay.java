@@ -68,14 +68,13 @@ final class CommitRelay implements AutoCloseable {
 
   private static Thread start(Work work) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                work.run();
-              } catch (IOException | InterruptedException ended) {
-                // one side has closed its connection
-              }
-            });
+        new Thread(() -> {
+          try {
+            work.run();
+          } catch (IOException | InterruptedException ended) {
+            // one side has closed its connection
+          }
+        });
     thread.setDaemon(true);
     thread.start();
     return thread;

@@ -92,11 +92,9 @@ class TypeAdviceTest extends WithTestServer {
     List<String> all = new ArrayList<>();
     all.add((String) queryApplied("SHOW COLUMNS FROM " + table).get(0)[1]);
     queryApplied("SELECT cast(\"order by\" AS VARCHAR) FROM " + table)
-        .forEach(
-            row ->
-                all.add(
-                    String.valueOf(row[0])
-                        .replaceFirst("\\.0+(?=Z?$)|(?<=\\.\\d{1,3})0+(?=Z?$)", "")));
+        .forEach(row ->
+            all.add(
+                String.valueOf(row[0]).replaceFirst("\\.0+(?=Z?$)|(?<=\\.\\d{1,3})0+(?=Z?$)", "")));
     return String.join(" ", all);
   }
 

@@ -62,9 +62,8 @@ record CommitRhythm(List<Long> ages, List<OwnCommits.Period> own) {
 
   private boolean hasOwnCommit(long fromAgo, long toAgo) {
     return own.stream()
-        .anyMatch(
-            period ->
-                period.endedAgo() - TOLERANCE_MILLIS <= fromAgo
-                    && period.beganAgo() + TOLERANCE_MILLIS >= toAgo);
+        .anyMatch(period ->
+            period.endedAgo() - TOLERANCE_MILLIS <= fromAgo
+                && period.beganAgo() + TOLERANCE_MILLIS >= toAgo);
   }
 }

@@ -74,11 +74,10 @@ public final class InterruptHold {
         ended
             .copy()
             .orTimeout(graceMillis, TimeUnit.MILLISECONDS)
-            .exceptionally(
-                timeout -> {
-                  running.interrupt();
-                  return null;
-                });
+            .exceptionally(timeout -> {
+              running.interrupt();
+              return null;
+            });
       } else {
         running.interrupt();
       }

@@ -70,11 +70,10 @@ final class Gaps {
 
   /** Warns once of each gap that remains when these times have been replaced. */
   void warnOutside(TimeRanges replaced) {
-    found.forEach(
-        (deadWrite, gap) -> {
-          if (!replaced.covers(gap.times()) && reported.add(deadWrite)) {
-            warnings.accept(gap.without(replaced).warning());
-          }
-        });
+    found.forEach((deadWrite, gap) -> {
+      if (!replaced.covers(gap.times()) && reported.add(deadWrite)) {
+        warnings.accept(gap.without(replaced).warning());
+      }
+    });
   }
 }

@@ -369,18 +369,16 @@ final class SurvivorRecovery {
    */
   private TimeRanges findDroppedLater() {
     TimeRanges inserted =
-        timesOf(
-            own ->
-                isRewritten(own)
-                    && own.rows() > own.survivors()
-                    && differenceOf(own).equals(Difference.NONE));
+        timesOf(own ->
+            isRewritten(own)
+                && own.rows() > own.survivors()
+                && differenceOf(own).equals(Difference.NONE));
     List<TimeRanges> transactions =
         claim.rows().parts(TimeRanges.all()).stream().filter(inserted::overlaps).toList();
-    return timesOf(
-        own ->
-            isEmpty(own)
-                && own.survivors() > 0
-                && transactions.stream().anyMatch(part -> part.covers(own.times())));
+    return timesOf(own ->
+        isEmpty(own)
+            && own.survivors() > 0
+            && transactions.stream().anyMatch(part -> part.covers(own.times())));
   }
 
   private TimeRanges timesOf(Predicate<Staged> isChosen) {

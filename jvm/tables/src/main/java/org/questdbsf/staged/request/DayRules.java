@@ -212,14 +212,13 @@ public final class DayRules {
     byPartition.values().removeIf(dates -> dates.size() == 1);
     boolean isWhole = !byPartition.isEmpty() && unit != PartitionUnit.WEEK && !isTimeGuessed();
     List<TimeRanges> meant = new ArrayList<>();
-    byPartition.forEach(
-        (start, dates) ->
-            meant.add(
-                isWhole
-                    ? days.days(
-                        isReload() ? dates.get(0) : LocalDate.ofInstant(start, ZoneOffset.UTC),
-                        LocalDate.ofInstant(unit.end(start), ZoneOffset.UTC))
-                    : days.days(dates.get(0), dates.get(dates.size() - 1))));
+    byPartition.forEach((start, dates) ->
+        meant.add(
+            isWhole
+                ? days.days(
+                    isReload() ? dates.get(0) : LocalDate.ofInstant(start, ZoneOffset.UTC),
+                    LocalDate.ofInstant(unit.end(start), ZoneOffset.UTC))
+                : days.days(dates.get(0), dates.get(dates.size() - 1))));
     return TimeRanges.union(meant);
   }
 

@@ -61,13 +61,11 @@ record PartitionValues(TableDescription table, List<String> columns) {
           .add(values.get(last));
     }
     List<String> alternatives = new ArrayList<>();
-    byPrefix.forEach(
-        (prefix, ends) ->
-            alternatives.add(
-                IntStream.rangeClosed(0, last)
-                    .mapToObj(
-                        i -> oneOf(columns.get(i), i == last ? ends : prefix.subList(i, i + 1)))
-                    .collect(Collectors.joining(" AND ", "(", ")"))));
+    byPrefix.forEach((prefix, ends) ->
+        alternatives.add(
+            IntStream.rangeClosed(0, last)
+                .mapToObj(i -> oneOf(columns.get(i), i == last ? ends : prefix.subList(i, i + 1)))
+                .collect(Collectors.joining(" AND ", "(", ")"))));
     return anyOf(alternatives);
   }
 

@@ -37,13 +37,12 @@ public record VersionColumn(String name, LongConsumer outdated) {
   public String sql(TableDescription table) {
     String type = table.columnType(name).orElse("none");
     return conversion(type)
-        .orElseThrow(
-            () ->
-                Obstacle.of(
-                        ErrorCode.TYPE_UNSUPPORTED,
-                        "QuestDB cannot compare version_column '%s', whose stored type is %s"
-                            .formatted(name, type))
-                    .advising("Set version_column to a stored number, timestamp or string."))
+        .orElseThrow(() ->
+            Obstacle.of(
+                    ErrorCode.TYPE_UNSUPPORTED,
+                    "QuestDB cannot compare version_column '%s', whose stored type is %s"
+                        .formatted(name, type))
+                .advising("Set version_column to a stored number, timestamp or string."))
         .formatted("s." + Sql.identifier(name));
   }
 }

@@ -77,12 +77,11 @@ public final class WrittenPartitions {
               row.subList(2, 2 + values.columns().size()), any -> new ArrayList<>());
       row.subList(0, 2).forEach(end -> outline.add(TimeRanges.time((Long) end, table)));
     }
-    outlines.forEach(
-        (combination, outline) ->
-            groups
-                .computeIfAbsent(
-                    byDays ? days.times(outline) : TimeRanges.all(), any -> new ArrayList<>())
-                .add(combination));
+    outlines.forEach((combination, outline) ->
+        groups
+            .computeIfAbsent(
+                byDays ? days.times(outline) : TimeRanges.all(), any -> new ArrayList<>())
+            .add(combination));
   }
 
   private static PartitionValues valuesOf(TableDescription table, Partitioning partitioning) {
@@ -122,14 +121,13 @@ public final class WrittenPartitions {
     }
     TimeRanges all = TimeRanges.union(List.copyOf(groups.keySet()));
     List<String> conditions = new ArrayList<>();
-    groups.forEach(
-        (times, combinations) ->
-            conditions.add(
-                times.equals(all)
-                    ? values.matching(combinations)
-                    : "(%s AND %s)"
-                        .formatted(
-                            values.matching(combinations), bridged(times, all).sql(days.table()))));
+    groups.forEach((times, combinations) ->
+        conditions.add(
+            times.equals(all)
+                ? values.matching(combinations)
+                : "(%s AND %s)"
+                    .formatted(
+                        values.matching(combinations), bridged(times, all).sql(days.table()))));
     String condition = PartitionValues.anyOf(conditions);
     return condition.length() > MAX_CHARACTERS
         ? Optional.empty()

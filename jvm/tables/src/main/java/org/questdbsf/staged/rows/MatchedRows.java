@@ -44,10 +44,9 @@ public record MatchedRows(KeyCover keys, TimeRanges span, List<TimeRanges> slice
       throws SqlFailure, InterruptedException {
     image.requireNotRevoked();
     long unchanged =
-        sum(
-            slice ->
-                "SELECT count() FROM (%s INTERSECT SELECT o.h FROM %s)"
-                    .formatted(image.hashes(slice), join(RowSet.of(slice))));
+        sum(slice ->
+            "SELECT count() FROM (%s INTERSECT SELECT o.h FROM %s)"
+                .formatted(image.hashes(slice), join(RowSet.of(slice))));
     // A surplus row is new only if the read would have returned it. Otherwise ON has missed it.
     return unchanged < updates
         || (stored > unchanged

@@ -44,15 +44,14 @@ public record Partitions(StagingSql db, TableDescription table) {
   private PartitionUnit unit() {
     return table
         .partitionUnit()
-        .orElseThrow(
-            () ->
-                new SfException(
-                    ErrorCode.SPARK_UNSUPPORTED,
-                    ("table '%s' is partitioned by %s, which this release of questdb-sf does not"
-                            + " know, so it cannot tell which rows a partition holds."
-                            + " Upgrade questdb-sf, or append the rows, and remove old"
-                            + " ones in QuestDB itself.")
-                        .formatted(table.name(), table.partitionBy())));
+        .orElseThrow(() ->
+            new SfException(
+                ErrorCode.SPARK_UNSUPPORTED,
+                ("table '%s' is partitioned by %s, which this release of questdb-sf does not"
+                        + " know, so it cannot tell which rows a partition holds."
+                        + " Upgrade questdb-sf, or append the rows, and remove old"
+                        + " ones in QuestDB itself.")
+                    .formatted(table.name(), table.partitionBy())));
   }
 
   /** The partitions that have rows. */

@@ -349,12 +349,11 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   /** Describes a table, or throws TABLE_MISSING. */
   public TableDescription require(String table) throws SqlFailure, InterruptedException {
     return find(table)
-        .orElseThrow(
-            () ->
-                new SfException(
-                    ErrorCode.TABLE_MISSING,
-                    "table '%s' does not exist on %s. Create it, or run the write again if it was dropped meanwhile."
-                        .formatted(table, host)));
+        .orElseThrow(() ->
+            new SfException(
+                ErrorCode.TABLE_MISSING,
+                "table '%s' does not exist on %s. Create it, or run the write again if it was dropped meanwhile."
+                    .formatted(table, host)));
   }
 
   /**
@@ -453,11 +452,10 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         "SELECT cast(min(%s) AS long), cast(max(%s) AS long),".formatted(time, time)
             + " timestamp_floor('%s', %s) FROM %s".formatted(grain.stride(), time, from);
     return readAfterReplay(query).stream()
-        .map(
-            row ->
-                new Span(
-                    TimeRanges.time((Long) row.get(0), table),
-                    TimeRanges.time((Long) row.get(1), table)))
+        .map(row ->
+            new Span(
+                TimeRanges.time((Long) row.get(0), table),
+                TimeRanges.time((Long) row.get(1), table)))
         .toList();
   }
 

@@ -181,10 +181,9 @@ record WindowVerdict(Statement ours, WindowEvidence seen) {
         ofNewWriters.stream()
             .map(Entry::writer)
             .distinct()
-            .filter(
-                writer ->
-                    seen.readings().stream()
-                        .noneMatch(last -> continuesKnownWriter(writer, seen.upTo(last))))
+            .filter(writer ->
+                seen.readings().stream()
+                    .noneMatch(last -> continuesKnownWriter(writer, seen.upTo(last))))
             .toList();
     return ofNewWriters.stream().filter(entry -> strangers.contains(entry.writer())).count();
   }

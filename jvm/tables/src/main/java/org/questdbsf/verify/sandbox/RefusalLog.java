@@ -89,10 +89,9 @@ public final class RefusalLog {
       return " (the statement was " + summary(quoted.get()) + ")";
     }
     return last(counted(), failure -> true)
-        .map(
-            statement ->
-                " (the server had rejected %s with %s)"
-                    .formatted(summary(statement), refused.get(statement).describe()))
+        .map(statement ->
+            " (the server had rejected %s with %s)"
+                .formatted(summary(statement), refused.get(statement).describe()))
         .orElse("");
   }
 

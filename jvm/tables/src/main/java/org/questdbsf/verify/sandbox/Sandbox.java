@@ -246,10 +246,8 @@ public final class Sandbox implements AutoCloseable {
   public List<Tick> ticks(String table) throws SqlFailure, InterruptedException {
     db.requireApplied(table);
     return query("SELECT ts, k, v FROM " + table).stream()
-        .map(
-            row ->
-                new Tick(
-                    Instant.parse((String) row.get(0)), (String) row.get(1), (Long) row.get(2)))
+        .map(row ->
+            new Tick(Instant.parse((String) row.get(0)), (String) row.get(1), (Long) row.get(2)))
         .sorted()
         .toList();
   }

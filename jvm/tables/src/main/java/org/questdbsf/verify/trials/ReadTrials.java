@@ -84,9 +84,8 @@ final class ReadTrials {
     Expect.that(stored.rowBytes() > 0, "a size in table_partitions()", "none");
     List<RowCensus.Piece> days =
         Stream.of(0, 4, 8)
-            .map(
-                first ->
-                    new RowCensus.Piece(rows.get(first).micros(), rows.get(first + 3).micros(), 4))
+            .map(first ->
+                new RowCensus.Piece(rows.get(first).micros(), rows.get(first + 3).micros(), 4))
             .toList();
     Expect.rows("table_partitions()", days, stored.pieces(range, RowCensus.NARROW));
 

@@ -103,12 +103,11 @@ final class TrialReads {
 
   static List<Tick> ticks(List<List<Object>> rows) {
     return rows.stream()
-        .map(
-            row ->
-                new Tick(
-                    Instant.EPOCH.plus((Long) row.get(0), ChronoUnit.MICROS),
-                    (String) row.get(1),
-                    (Long) row.get(2)))
+        .map(row ->
+            new Tick(
+                Instant.EPOCH.plus((Long) row.get(0), ChronoUnit.MICROS),
+                (String) row.get(1),
+                (Long) row.get(2)))
         .toList();
   }
 

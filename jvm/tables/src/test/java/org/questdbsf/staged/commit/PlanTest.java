@@ -43,9 +43,8 @@ class PlanTest {
   private static boolean applies(List<String> row, Aim aim, Set<Fact> facts) {
     return row.get(0).equals(aim.name())
         && row.subList(1, row.size() - 1).stream()
-            .allMatch(
-                word ->
-                    word.startsWith("!") != facts.contains(Fact.valueOf(word.replace("!", ""))));
+            .allMatch(word ->
+                word.startsWith("!") != facts.contains(Fact.valueOf(word.replace("!", ""))));
   }
 
   @Test

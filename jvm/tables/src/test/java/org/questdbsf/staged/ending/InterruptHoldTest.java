@@ -26,24 +26,23 @@ public class InterruptHoldTest {
     InterruptHold hold = new InterruptHold(graceMillis);
     Thread caller = Thread.currentThread();
     boolean reached =
-        hold.run(
-            () -> {
-              try {
-                if (begins) {
-                  hold.begin();
-                }
-                caller.interrupt();
-                if (waits) {
-                  new CountDownLatch(1).await();
-                }
-                while (!isInGracePeriod(caller)) {
-                  Thread.onSpinWait();
-                }
-                return Thread.interrupted();
-              } catch (InterruptedException e) {
-                return true;
-              }
-            });
+        hold.run(() -> {
+          try {
+            if (begins) {
+              hold.begin();
+            }
+            caller.interrupt();
+            if (waits) {
+              new CountDownLatch(1).await();
+            }
+            while (!isInGracePeriod(caller)) {
+              Thread.onSpinWait();
+            }
+            return Thread.interrupted();
+          } catch (InterruptedException e) {
+            return true;
+          }
+        });
     assertTrue(Thread.interrupted());
     return reached;
   }
@@ -61,13 +60,12 @@ public class InterruptHoldTest {
   @Test
   void aStopLetsTheChangeEndAndNoOtherBegin() {
     InterruptHold hold = new InterruptHold(HOUR_MILLIS);
-    hold.run(
-        () -> {
-          assertDoesNotThrow(hold::begin);
-          assertEquals(HOUR_MILLIS, hold.stop());
-          assertFalse(Thread.currentThread().isInterrupted());
-          return assertThrows(InterruptedException.class, hold::begin);
-        });
+    hold.run(() -> {
+      assertDoesNotThrow(hold::begin);
+      assertEquals(HOUR_MILLIS, hold.stop());
+      assertFalse(Thread.currentThread().isInterrupted());
+      return assertThrows(InterruptedException.class, hold::begin);
+    });
     assertFalse(Thread.interrupted());
   }
 

@@ -44,10 +44,9 @@ public final class MicroBatches {
   public static EnclosingBatch owningBatch() {
     EnclosingBatch ofThread = enclosingBatch();
     return Streams.batchOfStatement(SparkSession.active())
-        .map(
-            batch ->
-                new EnclosingBatch(
-                    batch.stream().id().toString(), batch.number(), batch.stream().runId()))
+        .map(batch ->
+            new EnclosingBatch(
+                batch.stream().id().toString(), batch.number(), batch.stream().runId()))
         .orElse(ofThread);
   }
 

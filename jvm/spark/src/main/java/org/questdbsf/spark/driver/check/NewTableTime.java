@@ -41,9 +41,8 @@ final class NewTableTime {
   private static StructType nullable(StructType frame, boolean nullable) {
     return new StructType(
         Stream.of(frame.fields())
-            .map(
-                field ->
-                    new StructField(field.name(), field.dataType(), nullable, field.metadata()))
+            .map(field ->
+                new StructField(field.name(), field.dataType(), nullable, field.metadata()))
             .toArray(StructField[]::new));
   }
 

@@ -87,11 +87,10 @@ public record PartitionColumns(SfOptions options, StructType rows) {
     return Stream.of(rows.fields())
         .filter(field -> Names.fold(field.name()).equals(Names.fold(name)))
         .findAny()
-        .orElseThrow(
-            () ->
-                OptionRules.invalid(
-                    "the partition column '%s' is not among the columns %s; correct its name."
-                        .formatted(Escaping.value(name), List.of(rows.fieldNames()))));
+        .orElseThrow(() ->
+            OptionRules.invalid(
+                "the partition column '%s' is not among the columns %s; correct its name."
+                    .formatted(Escaping.value(name), List.of(rows.fieldNames()))));
   }
 
   /**

@@ -78,11 +78,10 @@ public final class SparkRules {
             + APPEND_INSTEAD
             + options
                 .text(SfOption.TABLE)
-                .map(
-                    table ->
-                        " Or, if no other rows are in the table, keep complete mode and replace all"
-                            + " its rows with each result. To do so, "
-                            + Cures.overwriteEachBatch(options, table))
+                .map(table ->
+                    " Or, if no other rows are in the table, keep complete mode and replace all"
+                        + " its rows with each result. To do so, "
+                        + Cures.overwriteEachBatch(options, table))
                 .orElse(""));
   }
 

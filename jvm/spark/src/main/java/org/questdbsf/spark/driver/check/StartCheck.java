@@ -226,13 +226,12 @@ public final class StartCheck {
         .grouping()
         .or(() -> keys.isEmpty() || query == null ? Optional.empty() : Grouping.of(query))
         .map(grouping -> new GroupingRules(options, grouping, isMissing()))
-        .ifPresent(
-            rules -> {
-              rules.checkKeys(keys, stream.updateMode() == Answer.YES);
-              if (stream.updateMode() == Answer.YES) {
-                rules.checkFilter();
-              }
-            });
+        .ifPresent(rules -> {
+          rules.checkKeys(keys, stream.updateMode() == Answer.YES);
+          if (stream.updateMode() == Answer.YES) {
+            rules.checkFilter();
+          }
+        });
   }
 
   /** Within {@link #alsoCheck}: applies the {@link ForeachBatchRules}, on whichever thread. */

@@ -87,11 +87,10 @@ public final class HookProbe {
     Accumulators.ofFailedTasks(context);
     Redaction.extend(new SparkConf());
     RowMemory.isReadable();
-    Hook.PLACEMENT.attempt(
-        () -> {
-          ShuffleKeys keys = new ShuffleKeys(StructType.fromDDL("n long"), List.of(List.of(0)));
-          return List.of(keys.partitionAmong(2), keys.wideHash());
-        });
+    Hook.PLACEMENT.attempt(() -> {
+      ShuffleKeys keys = new ShuffleKeys(StructType.fromDDL("n long"), List.of(List.of(0)));
+      return List.of(keys.partitionAmong(2), keys.wideHash());
+    });
     Sessions.executors();
     Sessions.hadoop(session);
     Sessions.host(SparkEnv.get());

@@ -127,13 +127,12 @@ public final class ProbeSink implements TableProvider, WriteTarget {
       status.show("Probing");
       status
           .query()
-          .ifPresent(
-              stream -> {
-                Streams.checkpoint(stream);
-                Streams.endsByItself(stream);
-                Streams.isAtBatch(stream, batch);
-                Streams.sink(stream);
-              });
+          .ifPresent(stream -> {
+            Streams.checkpoint(stream);
+            Streams.endsByItself(stream);
+            Streams.isAtBatch(stream, batch);
+            Streams.sink(stream);
+          });
     }
 
     @Override

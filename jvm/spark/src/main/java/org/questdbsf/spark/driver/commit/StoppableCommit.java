@@ -201,11 +201,10 @@ final class StoppableCommit {
   void whenEnded(Consumer<Throwable> listener) {
     outcome
         .thenAccept(listener)
-        .exceptionally(
-            fault -> {
-              LOG.error("The outcome of a stopped write could not be reported.", fault);
-              return null;
-            });
+        .exceptionally(fault -> {
+          LOG.error("The outcome of a stopped write could not be reported.", fault);
+          return null;
+        });
   }
 
   /** Stops the write before the process ends, and waits for a change that has begun. */

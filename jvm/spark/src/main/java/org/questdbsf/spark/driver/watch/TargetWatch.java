@@ -171,19 +171,18 @@ public final class TargetWatch {
       isQueued = false;
       restFor(INTERVAL_MILLIS);
     }
-    ask(
-        (sql, host) -> {
-          if (withGaps) {
-            List<String> unseen = tables.stream().filter(table -> !seen.contains(table)).toList();
-            UnfinishedRewrite.warningsOfMany(sql, host, unseen).forEach(warnings);
-            seen.addAll(unseen);
-          }
-          if (since != null && tables.size() == 1) {
-            views.look(sql, host, tables.iterator().next(), since);
-          } else {
-            views.look(sql, host, tables);
-          }
-        });
+    ask((sql, host) -> {
+      if (withGaps) {
+        List<String> unseen = tables.stream().filter(table -> !seen.contains(table)).toList();
+        UnfinishedRewrite.warningsOfMany(sql, host, unseen).forEach(warnings);
+        seen.addAll(unseen);
+      }
+      if (since != null && tables.size() == 1) {
+        views.look(sql, host, tables.iterator().next(), since);
+      } else {
+        views.look(sql, host, tables);
+      }
+    });
   }
 
   private interface Requests {

@@ -118,15 +118,14 @@ public final class QueryStatus {
   }
 
   private static void set(StreamingQuery execution, String message) {
-    Hook.DISPLAY.attempt(
-        () -> {
-          Object owner;
-          try {
-            owner = Scala.call(execution, "getLatestExecutionContext");
-          } catch (NoSuchMethodException e) {
-            owner = execution; // Spark 3.5
-          }
-          return Scala.call(owner, "updateStatusMessage", message);
-        });
+    Hook.DISPLAY.attempt(() -> {
+      Object owner;
+      try {
+        owner = Scala.call(execution, "getLatestExecutionContext");
+      } catch (NoSuchMethodException e) {
+        owner = execution; // Spark 3.5
+      }
+      return Scala.call(owner, "updateStatusMessage", message);
+    });
   }
 }
