@@ -29,7 +29,7 @@ public final class ResponseSanitizer {
     this.secrets =
         secrets.stream()
             .filter(secret -> !secret.isEmpty())
-            .sorted(Comparator.comparing(String::length).reversed())
+            .sorted(Comparator.comparingInt(String::length).reversed())
             .map(SecretSearch::new)
             .toList();
   }

@@ -109,7 +109,8 @@ public record StagedRows(
   /** The table's name now; empty if it is missing. */
   Optional<String> currentName(StagingSql db) throws SqlFailure, InterruptedException {
     // A failed task may have created the table again, after a fence had renamed it.
-    return MarkerTables.startingWith(db, stem).stream().max(Comparator.comparing(String::length));
+    return MarkerTables.startingWith(db, stem).stream()
+        .max(Comparator.comparingInt(String::length));
   }
 
   /** Describes the table once all its rows are visible; empty if it is missing or suspended. */

@@ -375,7 +375,7 @@ final class StatementText {
       parts.add(token.unquoted());
       parts.addAll(List.of(token.text.split("[^\\p{L}\\p{N}]+")));
     }
-    parts.sort(Comparator.comparing(String::length).reversed());
+    parts.sort(Comparator.comparingInt(String::length).reversed());
     for (String part : parts) {
       if (part.codePoints().anyMatch(Character::isLetterOrDigit)
           && !part.matches("(?i)with|password")) {

@@ -53,7 +53,7 @@ final class Anonymizer {
     for (String value : config.asMap().values()) {
       REFERENCE.matcher(value).results().forEach(found -> places.add(found.group(1)));
     }
-    places.sort(Comparator.comparing(String::length).reversed());
+    places.sort(Comparator.comparingInt(String::length).reversed());
   }
 
   private void hideProxy(SenderConfig config, Endpoint endpoint) {
@@ -67,7 +67,7 @@ final class Anonymizer {
   void hide(String name) {
     if (!name.isBlank()) {
       names.add(name);
-      names.sort(Comparator.comparing(String::length).reversed()); // one may contain another
+      names.sort(Comparator.comparingInt(String::length).reversed()); // one may contain another
     }
   }
 

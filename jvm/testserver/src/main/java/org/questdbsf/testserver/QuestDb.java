@@ -118,7 +118,7 @@ final class QuestDb implements AutoCloseable {
         return env;
       }
 
-      /** Unpacking the web console writes 12 MB into each new root, and few tests need it. */
+      // Unpacking the web console writes 12 MB into each new root, and few tests need it.
       @Override
       public boolean useSite() {
         return !Boolean.getBoolean("questdbsf.testserver.noConsole");

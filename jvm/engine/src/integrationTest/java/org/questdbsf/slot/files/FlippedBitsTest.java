@@ -44,7 +44,7 @@ class FlippedBitsTest extends WithFilledSlots {
       String name = whole.getFileName() + "-" + file + "-" + bit;
       SlotFiles.copy(whole, fix.slot(name));
       byte[] bytes = Files.readAllBytes(whole.resolve(file));
-      bytes[bit / 8] ^= 1 << bit % 8;
+      bytes[bit / 8] ^= (byte) (1 << bit % 8);
       Files.write(fix.slot(name).resolve(file), bytes);
       try (Slot slot = fix.open(name, SlotFixture.SEGMENT, Durability.FLUSH, DiskIo.PRODUCTION)) {
         List<byte[]> sent = unacknowledged(slot);

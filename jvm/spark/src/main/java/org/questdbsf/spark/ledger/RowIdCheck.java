@@ -55,7 +55,7 @@ final class RowIdCheck {
       @Nullable IdDigest ids) {}
 
   /** What the tasks of an attempt have counted; unknown until all have finished. */
-  private record Output(@Nullable Long rows, @Nullable IdDigest ids) {
+  record Output(@Nullable Long rows, @Nullable IdDigest ids) {
     boolean isKnown() {
       return rows != null;
     }

@@ -345,7 +345,7 @@ public final class FlatSchema {
     String anyName =
         names.keySet().stream()
             .sorted(
-                Comparator.comparing(String::length).reversed()) // a name may begin with another
+                Comparator.comparingInt(String::length).reversed()) // a name may begin with another
             .map(Pattern::quote)
             .collect(Collectors.joining("|"));
     SfOptions options = given;

@@ -65,7 +65,7 @@ public final class SfCustomMetrics {
 
   private record Value(String name, long value) implements CustomTaskMetric {}
 
-  private abstract static class TabMetric implements CustomMetric {
+  abstract static class TabMetric implements CustomMetric {
     private final SfMetric metric;
     private final String name;
 

@@ -91,7 +91,9 @@ public final class TimeChoice {
     this.options = flat.options();
     this.replaced = replaced;
     this.columns =
-        TimeColumn.of(flat, frame).stream().sorted(Comparator.comparing(TimeChoice::rank)).toList();
+        TimeColumn.of(flat, frame).stream()
+            .sorted(Comparator.comparingInt(TimeChoice::rank))
+            .toList();
     boolean needsValues = rows != null && !columns.isEmpty() && !keepsServerTime();
     Optional<TimeColumn> lone =
         lone()
