@@ -303,7 +303,7 @@ class RowPacker:
         memory = bytearray(layout.size)
         letters = "".join(slot.letter for slot in slots).encode()
         reader = self._engine.template(shape.packed, letters, self._jvm.direct(memory))
-        scope = dict(
+        scope: dict[str, Any] = dict(
             vars(_cells),
             Micros=Micros,
             Nanos=Nanos,
