@@ -7,7 +7,7 @@ SERVER ?= testserver
 export SERVER
 # Packages are installed without bytecode. If Python cannot cache it, every process compiles pandas and PySpark again.
 unexport PYTHONDONTWRITEBYTECODE
-PROVE = .venv/bin/python -m integration.proofs $@ $(ARGS)
+PROVE = . tools/env.sh && .venv/bin/python -m integration.proofs $@ $(ARGS)
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' Makefile)
 
 ##@ Everyday targets
@@ -17,7 +17,7 @@ build: setup ## build the jars and the wheel, and print their paths
 
 test: ## run the quick tests; ARGS=catalog runs all tests of one subject
 	@tools/setup.sh system python
-	@.venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
+	@. tools/env.sh && .venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
 
 lint: ## check the format, style and types of the code, and the links of the docs
 	@$(MAKE) --no-print-directory test ARGS="lint java-lint"
@@ -118,7 +118,7 @@ interop: build ## drain the released client's slots, and let it drain ours; SERV
 
 torture: build ## damage slots and read them with both the engine and the Python package; ARGS="--each 100"
 	@. tools/env.sh && run_gradle -q :questdb-sf-engine:testClasses
-	@. tools/env.sh && PYTHONPATH=python/src $(PROVE)
+	@export PYTHONPATH=python/src && $(PROVE)
 
 hostile: setup ## test against a misbehaving server; ARGS="floods" selects modes by name
 	@. tools/env.sh && run_gradle -q :questdb-sf-engine:hostile $(if $(ARGS),-Pmodes="$(ARGS)")

@@ -18,7 +18,7 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 ARCHIVES = REPOSITORY / "build/class-archives"
-_LINUX = ["-XX:+UseTransparentHugePages", "-Djdk.lang.Process.launchMechanism=VFORK"]
+_LINUX = ["-XX:+UseTransparentHugePages"]
 SHORT_LIVED_JVM = " ".join(
     [
         *("-XX:TieredStopAtLevel=1", "-XX:-Inline", "-XX:ReservedCodeCacheSize=256m"),
@@ -28,7 +28,7 @@ SHORT_LIVED_JVM = " ".join(
         *(_LINUX if sys.platform == "linux" else []),
     ]
 )
-"""For Spark and servers, which live for seconds here: the cheapest compilation, fewer page faults, cheaper forks."""
+"""For Spark and servers, which live for seconds here: the cheapest compilation and fewer page faults."""
 SHARED_SPARK_JVM = "-XX:+Inline -Xms1g -Xmn256m"
 """Overrides for the shared session, which lives for minutes. Inlining pays off there, and so do rarer collections."""
 _QUIET = ["-Xlog:cds=off", "-Xlog:cds+dynamic=off"]

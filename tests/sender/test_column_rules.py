@@ -168,7 +168,7 @@ def test_the_server_never_forces_a_value_into_a_column_that_it_has_just_added(
 def test_row_and_write_take_the_same_objects(server: ServerProcess, table: str) -> None:
     values = {
         "na": pd.NA,
-        "nat": np.datetime64("NaT"),
+        "nat": np.datetime64("NaT", "us"),
         "minute": np.datetime64("2026-01-05T09:30"),
         "nanos": np.datetime64(1, "ns"),
         "ip": ipaddress.IPv4Address("10.0.0.1"),

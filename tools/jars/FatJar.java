@@ -221,6 +221,7 @@ public final class FatJar {
     main.putValue("Multi-Release", "true");
     if (settings.containsKey(name + ".main")) {
       main.putValue("Main-Class", settings.getProperty(name + ".main"));
+      main.putValue("Enable-Native-Access", "ALL-UNNAMED");
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     manifest.write(bytes);

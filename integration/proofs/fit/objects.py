@@ -39,7 +39,7 @@ _NEVER = ("nothing", None)
 _DAY = 1_767_225_600 * 10**9
 _HOUR = 3_600 * 10**9
 _KEY = "f1e2d3c4-b5a6-4788-8899-aabbccddeeff"
-_NULLS = (None, math.nan, pd.NaT, pd.NA, np.datetime64("NaT"))
+_NULLS = (None, math.nan, pd.NaT, pd.NA, np.datetime64("NaT", "us"))
 _TIMES = (
     (date(2026, 1, 1), _DAY),
     (datetime(2026, 1, 1, 5, 0, 0, 7), _DAY + 5 * _HOUR + 7_000),

@@ -46,6 +46,21 @@ def test_imports_bring_nothing_with_them() -> None:
     assert out.strip() == "[]"
 
 
+def test_deep_recursion_beside_the_jvm_is_an_error_and_no_crash(server: ServerProcess) -> None:
+    out = ran(
+        f"""
+        import json
+        from questdb_sf.sender import Sender
+        with Sender("ws::addr={server.addr};"):
+            try:
+                json.loads("[" * 1_000_000)
+            except RecursionError:
+                print("too deep")
+        """
+    )
+    assert out.strip() == "too deep"
+
+
 @pytest.mark.parametrize(
     ("prepare", "code", "words"),
     [

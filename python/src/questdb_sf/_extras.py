@@ -60,7 +60,7 @@ def _probe() -> dict[str, Any]:
     with tempfile.TemporaryDirectory(prefix="questdb-sf-", ignore_cleanup_errors=True) as folder:
         result = subprocess.run(
             [
-                commands.java(),
+                *commands.java_command(),
                 "-XX:TieredStopAtLevel=1",
                 *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in _OPENED),
                 f"-Djava.io.tmpdir={folder}",

@@ -90,7 +90,7 @@ def _mixed() -> Iterator[Series]:
     yield of(_DOUBLE, "numpy_numbers", "DOUBLE", *scalars)
     integers = [Given(int(one), one) for one in (np.int16(-3), 2**53 + 1, np.uint32(2**32 - 1))]
     yield of(_LONG, "numpy_integers", "LONG", *integers)
-    nulls = [Given(None, one) for one in (pd.NA, None, pd.NaT, np.datetime64("NaT"))]
+    nulls = [Given(None, one) for one in (pd.NA, None, pd.NaT, np.datetime64("NaT", "us"))]
     yield of(_LONG, "missing_numbers", "LONG", nulls[0], 1, nulls[1], 2)
     yield of(_TEXT, "missing_texts", "VARCHAR", "a", nulls[0], Given("b", np.str_("b")))
     at = datetime(2026, 1, 5, tzinfo=UTC)

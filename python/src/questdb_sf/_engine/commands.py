@@ -83,11 +83,16 @@ def java() -> Path:
     return Path(found)
 
 
+def java_command(*words: str) -> list[str]:
+    """The command that runs Java. One that is too old gets as far as naming the version of the classes."""
+    return [str(java()), "-XX:+IgnoreUnrecognizedVMOptions", *jar.NATIVE_ACCESS, *words]
+
+
 def start_verify(server: str) -> subprocess.Popen[bytes]:
     """Starts ``org.questdbsf.verify.VerifyCommand``, which describes its input and its output."""
     program = _main_class("org.questdbsf.verify.VerifyCommand")
     return subprocess.Popen(
-        [locales.encoded(word) for word in (str(java()), _SILENT, *program)],
+        [locales.encoded(word) for word in java_command(_SILENT, *program)],
         bufsize=0,
         env=_environment(server),
         stdin=subprocess.PIPE,
@@ -194,7 +199,7 @@ def start(program: str, server: str, *flags: str) -> subprocess.Popen[bytes]:
     # A JVM that has lost a thread for lack of memory might never answer.
     options = [*flags, _SILENT, _PADDING, "-XX:+ExitOnOutOfMemoryError", "-cp", str(jar.jar_path())]
     return subprocess.Popen(
-        [locales.encoded(word) for word in (str(java()), *options, program)],
+        [locales.encoded(word) for word in java_command(*options, program)],
         env=_environment(server),
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
@@ -206,7 +211,7 @@ def _run(
     command: Sequence[str], server: str | None, silent: bool = True, lines: Sequence[str] = ()
 ) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [locales.encoded(word) for word in (str(java()), _QUIET, _PADDING, *command)],
+        [locales.encoded(word) for word in java_command(_QUIET, _PADDING, *command)],
         env=_environment(server),
         input="\n".join(lines) if lines else None,
         stdout=subprocess.PIPE,

@@ -16,6 +16,8 @@ from questdb_sf import UNINSTALLED, __version__
 from questdb_sf.errors import ErrorCode, SetupError
 
 MIN_JAVA = 17
+NATIVE_ACCESS = ("--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow")
+"""Without these options, Java 24 and later print warnings about JNA and Netty."""
 
 
 def packaged(name: str, suffix: str = "") -> Path:

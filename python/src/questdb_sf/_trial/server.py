@@ -28,7 +28,7 @@ _STOP_SECONDS = 30
 def command(*java_options: str) -> list[str]:
     """The command that runs the server's jar."""
     server = jar.packaged("testserver", "-all")
-    return [str(commands.java()), "-Xmx1g", *java_options, "-jar", str(server)]
+    return commands.java_command("-Xmx1g", *java_options, "-jar", str(server))
 
 
 def refusal(port: int, host: str = LOOPBACK) -> str | None:

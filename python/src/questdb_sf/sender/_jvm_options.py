@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import re
 
+from questdb_sf._engine.jar import NATIVE_ACCESS
+
 _OPENS = ("java.nio", "sun.nio.ch", "jdk.internal.misc")
 _VARIABLE = "QUESTDB_SF_JVM_OPTIONS"
 # Properties, and a heap that is small enough for the compressed pointers which an archive assumes.
@@ -23,6 +25,9 @@ def required() -> list[str]:
     return [
         # Leave signals to Python; otherwise Ctrl-C and SIGTERM would bypass its handlers.
         "-Xrs",
+        # Otherwise Java cuts the main thread's stack to 1 MB, and deep recursion crashes Python 3.14 and later.
+        "-XX:ThreadStackSize=0",
+        *NATIVE_ACCESS,
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-Dio.netty.tryReflectionSetAccessible=true",
         *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in _OPENS),

@@ -85,6 +85,7 @@ class ConnectStringTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '"',
       textBlock =
           """
           addr=h                      | no scheme | use ws::addr

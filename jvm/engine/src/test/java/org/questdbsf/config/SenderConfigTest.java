@@ -94,6 +94,7 @@ class SenderConfigTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '"',
       textBlock =
           """
           sf_dir=/d                                  | CONFIG_MISSING | addr is not set | addr=host:9000

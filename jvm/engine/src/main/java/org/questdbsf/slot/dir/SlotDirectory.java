@@ -3,6 +3,7 @@ package org.questdbsf.slot.dir;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -309,11 +310,13 @@ public final class SlotDirectory {
         missing.push(ancestor);
         ancestor = ancestor.getParent();
       }
+      if (!io.isDirectory(ancestor)) {
+        throw new NotDirectoryException(ancestor.toString());
+      }
       checkFileSystem(root, io.fileSystemType(ancestor), warnOnce);
       while (!missing.isEmpty()) {
         create(missing.pop(), io);
       }
-      io.exists(root.resolve(MARKER)); // throws if root is a file
     } catch (IOException e) {
       throw new SfException(
           code(e),

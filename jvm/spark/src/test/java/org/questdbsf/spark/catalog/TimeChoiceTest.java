@@ -46,6 +46,7 @@ class TimeChoiceTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '"',
       textBlock =
           """
           now() a                     |                   |                       |
