@@ -228,7 +228,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: P
     for table, count in {**counts, "log": 10, "prices": 3, "orders": 1, "plays": 1}.items():
         server.assert_count(table, count)
     for table, rest in (("even", 0), ("odd", 1)):
-        server.assert_count(table, 100)  # 50 rows in each language, under other row IDs
+        server.assert_count(table, 100)  # 50 rows in each language
         assert server.sql(f"SELECT DISTINCT value % 2 FROM {table}") == [[rest]]
     server.settle("prices")  # SQL runs last, and undoes the price of Scala's atomic append.
     assert server.sql("SELECT price FROM prices WHERE item = 'tea'") == [[4.75]]

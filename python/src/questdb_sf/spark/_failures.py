@@ -123,10 +123,9 @@ def _save_mode_refusal(mode: str) -> str:
     default = ", Spark's default," if mode == "errorifexists" else ""
     refusal = (
         f'mode("{mode}"){default} is not supported; no row was written. Use '
-        'mode("append") to add rows, or mode("overwrite") to replace all rows of the table.'
+        'mode("append") to add the rows in each run, or mode("overwrite") to replace all rows of the table.'
     )
-    if mode == "ignore":
-        refusal += ' To write only if the table is missing, keep the mode and use saveAsTable("questdb.TABLE").'
+    refusal += ' To write only if the table is missing, keep the mode and use saveAsTable("questdb.TABLE").'
     return f"{ErrorCode.SPARK_UNSUPPORTED.value}: {with_statement(refusal)}"
 
 

@@ -291,6 +291,12 @@ class OptionFields:
     single write, not on a catalog or in a connect string. Batch writes only.
     """
 
+    overwrite_schema: bool | None = None
+    """Reject an overwrite that would not leave the table with the DataFrame's columns. save()
+    can only add columns, whereas saveAsTable replaces them. Also spelled overwriteSchema. Batch
+    writes only. Default: off.
+    """
+
     atomic: bool | None = None
     """By default, an append to a table without deduplication keys is one transaction, and is
     exactly once. With off, tasks write to the table directly, so a retry can duplicate rows.

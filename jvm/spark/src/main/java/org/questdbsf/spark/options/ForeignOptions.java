@@ -160,12 +160,6 @@ public final class ForeignOptions {
             "auto.evolve *accept-any-schema",
             "use new_columns=add",
             ForeignOptions::newColumns),
-        new ForeignOption(
-            DELTA,
-            "overwriteSchema",
-            "remove it: saveAsTable in overwrite mode replaces the columns of a table in the"
-                + " catalog, whereas save() keeps them and adds new ones",
-            ForeignOptions::overwrite),
         needless(OTHER, "tableComment userMetadata", "QuestDB keeps no comments"));
   }
 

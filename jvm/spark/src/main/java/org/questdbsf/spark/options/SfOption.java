@@ -245,6 +245,12 @@ public enum SfOption {
           + " SQL condition, as in Delta Lake. All new rows must match the condition. Overrides"
           + " spark.sql.sources.partitionOverwriteMode. Also spelled replaceWhere. Set this option"
           + " on a single write, not on a catalog or in a connect string."),
+  OVERWRITE_SCHEMA(
+      bool(),
+      "off",
+      Where.BATCH,
+      "Reject an overwrite that would not leave the table with the DataFrame's columns. save() can"
+          + " only add columns, whereas saveAsTable replaces them. Also spelled overwriteSchema."),
   ATOMIC(
       bool(),
       null,
@@ -622,6 +628,7 @@ public enum SfOption {
     return switch (this) {
       case PARTITION_OVERWRITE_MODE -> List.of("partitionoverwritemode", "overwrite-mode");
       case REPLACE_WHERE -> List.of("replacewhere");
+      case OVERWRITE_SCHEMA -> List.of("overwriteschema");
       case TXN_APP_ID -> List.of("txnappid");
       case TXN_VERSION -> List.of("txnversion");
       default -> List.of();

@@ -18,6 +18,9 @@ import org.questdbsf.spark.report.TaskRef;
 
 /** Judges a micro-batch by its share of bad messages, under a soft {@link LetterLimit}. */
 final class BadMessages {
+  private static final String DUPLICATES =
+      ". A restart writes the good rows of this micro-batch again, so the table may get duplicates";
+
   private BadMessages() {}
 
   /**
@@ -61,13 +64,12 @@ final class BadMessages {
     failing.forEach(task -> RowDeadLetters.delete(settings.letters(), task.attempt()));
     String text =
         ("%s, and most of its messages are bad (%s of %s). Correct the job, or raise"
-             + " max_dead_letter_rows to keep them all as dead letters. A restart writes the good"
-             + " rows of this micro-batch again, so a table without deduplication keys may get"
-             + " duplicates; last error: %s")
+                + " max_dead_letter_rows to keep them all as dead letters%s; last error: %s")
             .formatted(
                 LetterLimit.tooMany(LetterLimit.valueIn(settings), "micro-batch"),
                 Math.round(batch.stream().mapToDouble(Tally::bad).sum()),
                 batch.stream().mapToLong(Tally::messages).sum(),
+                settings.mayDuplicate() && !settings.holdsRows() ? DUPLICATES : "",
                 failing.get(0).lastError());
     throw SinkException.of(new SfException(failing.get(0).code(), text));
   }

@@ -319,6 +319,9 @@ public final class StartCheck {
     if (streaming && reach == Reach.CREATE) {
       SparkRules.appendWarning(options, stream, live).ifPresent(warnings::add);
     }
+    if (live != null && replaced != null && options.on(SfOption.OVERWRITE_SCHEMA)) {
+      SchemaOverwrite.check(options, schema, live);
+    }
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
       checkServerTime(table);
