@@ -36,7 +36,8 @@ OLDEST_JAVA=$(property javaRelease)
 # Prints the home of a JDK: JAVA_HOME, the one on the path, or another that is installed.
 find_jdk() { # [LEAST [MOST]], by default that of the build or later
   local home version least=${1:-$BUILD_JAVA} most=${2:-999}
-  for home in "${JAVA_HOME:-}" "$(real_path "$(command -v javac || true)" | sed 's,/bin/javac$,,')" /usr/lib/jvm/* \
+  for home in "${JAVA_HOME:-}" $(printenv "JAVA_HOME_${least}_X64" "JAVA_HOME_${least}_ARM64" || true) \
+    "$(real_path "$(command -v javac || true)" | sed 's,/bin/javac$,,')" /usr/lib/jvm/* \
     "$(/usr/libexec/java_home -v "$least" 2>/dev/null || true)" \
     {/opt/homebrew,/usr/local}/opt/openjdk{@$least,}/libexec/openjdk.jdk/Contents/Home; do
     # Apple's /usr/bin/java only starts the Java of JAVA_HOME, so it would start itself.

@@ -1,5 +1,6 @@
 # Not run on GitHub. actionlint finds nothing in it.
 # Each job but `install` calls targets of the Makefile only, so that it does what a developer does.
+# Java 17 and Python 3.11 are for the older Sparks.
 name: test
 
 on:
@@ -15,26 +16,26 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # Linters, JUnit and pytest of the fast tier, once for each Java.
+  # Linters, JUnit and pytest of the fast tier.
   fast:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        java: ["17", "21"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: |
+            17
+            25
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: |
+            3.11
+            3.14
       - run: make test
 
-  # The slow tier. Spark 3.5 does not run on Java 21.
+  # The slow tier.
   slow:
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -42,38 +43,38 @@ jobs:
       fail-fast: false
       matrix:
         part: [junit-server, java-lint, pytest-4.3, pytest-python, pytest-tables, pytest-3.5, junit-integration, pytest-integration, samples, pytest-jobs]
-        java: ["17", "21"]
-        exclude:
-          - part: pytest-3.5
-            java: "21"
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: |
+            17
+            25
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: |
+            3.11
+            3.14
       - run: make test ARGS=${{ matrix.part }}
 
   # One jar on every Spark: 100,000 rows of every type by batch and by stream.
   versions:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        java: ["17", "21"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: |
+            17
+            25
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: |
+            3.11
+            3.14
       - run: make test-versions
 
   # The README's install, then what a developer does with the package. Windows has no make.
@@ -91,10 +92,10 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       - name: Install from source
         run: python -m pip install ".[spark,sender]" pytest
       - name: Use the installed package
@@ -109,10 +110,14 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: |
+            17
+            25
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: |
+            3.11
+            3.14
       - run: make test
       - run: make test ARGS="junit-server java-lint pytest-4.3 pytest-python pytest-tables"
 
@@ -125,9 +130,13 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: |
+            17
+            25
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: |
+            3.11
+            3.14
       - run: make test ARGS=junit
       - run: make platforms ARGS="--only arm"

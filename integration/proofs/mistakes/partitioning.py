@@ -114,10 +114,26 @@ def _append_by_date(scene: Scene) -> str:
     return str(caught.value)
 
 
+def _other_schema(scene: Scene) -> str:
+    scene.sql("DROP TABLE {}")
+    rows = scene.rows(1, 2)
+    options = {"addr": scene.server.addr, "overwriteSchema": "true"}
+    rows.selectExpr("*", "1 old").write.save(scene.table, "questdb-sf", "overwrite", **options)
+    with pytest.raises(Exception, match="would drop column 'old'") as caught:
+        rows.write.save(scene.table, "questdb-sf", "overwrite", **options)
+    scene.assert_days(2, 2)
+    for _ in range(2):
+        rows.write.saveAsTable(scene.name, mode="overwrite", overwriteSchema="true")
+    assert scene.spark.table(scene.name).columns == rows.columns
+    scene.assert_days(2, 2)
+    return str(caught.value)
+
+
 ALL: dict[str, Callable[[Scene], str]] = {
     "Hive's daily overwrite": _daily_overwrite,
     "a dynamic overwrite by a guessed column": _guessed_column,
     "a dynamic overwrite of UTC days": _utc_days,
     "Hive's overwrite of one ticker": _one_ticker_at_a_time,
     "partitionBy in a second append": _append_by_date,
+    "overwriteSchema without a column": _other_schema,
 }

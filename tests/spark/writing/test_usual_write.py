@@ -62,12 +62,10 @@ def test_overwrite_schema_gives_the_new_columns_or_is_rejected(spark, server, ta
     old, new = quotes(spark, *OLD), quotes(spark, *NEW)
     for rows in (old.drop("k"), old):
         rows.write.save(table, "questdb-sf", "overwrite", addr=server.addr, overwriteSchema=True)
-    other = new.drop("k").withColumn("v", new.v * 1.5)
-    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*drop column 'k'.*saveAsTable"):
+    other = new.withColumn("v", new.v * 1.5)
+    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*change column 'v'"):
         other.write.save(table, "questdb-sf", "overwrite", addr=server.addr, overwriteSchema=True)
     assert values(spark, name) == [1, 2, 3, 4, 5]
-    other.write.saveAsTable(name, mode="overwrite", overwriteSchema=True)
-    assert sorted(spark.table(name).collect()) == sorted(other.collect())
 
 
 @pytest.mark.parametrize("each_batch", [False, True])

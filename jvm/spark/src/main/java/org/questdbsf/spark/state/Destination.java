@@ -93,9 +93,6 @@ final class Destination {
   /** Since when the driver holds back a batch to wait for a server; null while it does not. */
   @Nullable Instant batchHeldSince;
 
-  /** Whether a server has answered an executor, also during an earlier write of foreachBatch. */
-  private boolean wasEverAnswered;
-
   Destination(LaneGroup group, QueryState query) {
     this.group = group;
     this.query = query;
@@ -182,7 +179,6 @@ final class Destination {
         linkByExecutor.computeIfAbsent(snapshot.executor(), key -> new ExecutorLink(healthAtStart));
     long serverAnswers = ExecutorLink.answersIn(increase);
     link.recordReport(snapshot, serverAnswers);
-    wasEverAnswered |= serverAnswers > 0;
     Health health = snapshot.health();
     if (health.isOk() && isRecoveryUnproven(link, snapshot)) {
       return;
@@ -301,8 +297,8 @@ final class Destination {
   private void countReconnectIfBatchWasHeld() {
     // The driver counts its attempts only while it holds back a batch, and its successes likewise.
     boolean heldForOutage = batchHeldSince != null && !healthOnDriver.isOk();
-    // A first connection is no reconnect.
-    boolean wasConnectedBefore = healthAtStart.isOk() || wasEverAnswered;
+    // A first connection is no reconnect. Earlier writes of foreachBatch may have had other lanes.
+    boolean wasConnectedBefore = healthAtStart.isOk() || ExecutorLink.answersIn(query.counters) > 0;
     if (heldForOutage && wasConnectedBefore) {
       query.count(
           newestWrite,

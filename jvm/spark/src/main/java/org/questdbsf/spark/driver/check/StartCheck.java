@@ -405,7 +405,9 @@ public final class StartCheck {
   }
 
   private void defineNewTable() {
-    options = options.with(SfOption.CREATE_TABLE, "on");
+    if (!options.createsTable()) { // another spelling would give later writes other lanes
+      options = options.with(SfOption.CREATE_TABLE, "on");
+    }
     boolean namesTime = options.isSet(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP);
     Optional<String> date = new PartitionColumns(options, schema).date();
     if (!namesTime && date.isPresent()) {
