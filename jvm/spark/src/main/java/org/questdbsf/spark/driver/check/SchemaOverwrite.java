@@ -2,19 +2,24 @@ package org.questdbsf.spark.driver.check;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.admission.OmittedColumns;
-import org.questdbsf.admission.TableSpec;
-import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.plan.TypesToRecord;
 
 /**
  * The rule of {@code overwriteSchema}. An overwrite keeps its table and can only add columns, so it
@@ -23,22 +28,37 @@ import org.questdbsf.spark.plan.SenderSettings;
 final class SchemaOverwrite {
   private SchemaOverwrite() {}
 
-  static void check(SfOptions options, StructType rows, TableDescription table) {
+  static void check(
+      SfOptions options,
+      StructType rows,
+      TableDescription table,
+      Map<String, RecordedType> recorded) {
+    RowPlan wanted = SchemaCheck.plan(options, rows, /* live= */ null);
+    Map<String, RecordedType> toRecord = TypesToRecord.ofNewTable(wanted, options);
     List<String> changes = new ArrayList<>();
-    for (String name : OmittedColumns.of(table, List.of(rows.fieldNames())).names()) {
-      changes.add("drop column '%s'".formatted(name));
-    }
-    RowPlan ofNewTable = SchemaCheck.plan(options, rows, /* live= */ null);
-    TableSpec wanted = SenderSettings.table(options, ofNewTable, table.name(), OnMissingTable.FAIL);
-    for (TableSpec.Column column : wanted.columns()) {
-      table
-          .columnType(column.name())
-          .filter(stored -> differ(stored, column.sqlType()))
-          .ifPresent(stored ->
-              changes.add(
-                  "change column '%s' from %s to %s"
-                      .formatted(column.name(), stored, column.sqlType())));
-    }
+    table
+        .columns()
+        .forEach((name, stored) -> {
+          ColumnPlan column =
+              wanted.inOrder().stream()
+                  .filter(one -> one.name().equalsIgnoreCase(name))
+                  .findAny()
+                  .orElse(null);
+          if (column == null) {
+            if (!isFilled(name, options, table)
+                && Stream.of(rows.fieldNames()).noneMatch(name::equalsIgnoreCase)) {
+              changes.add("drop column '%s'".formatted(name));
+            }
+            return;
+          }
+          Optional<String> from = timeIn(recorded.get(name));
+          Optional<String> to = timeIn(toRecord.get(column.name()));
+          if (!from.equals(to) || !serves(stored, column.target())) {
+            changes.add(
+                "change column '%s' from %s to %s"
+                    .formatted(name, from.orElse(stored), to.orElse(column.target().ddl())));
+          }
+        });
     if (!changes.isEmpty()) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
@@ -49,11 +69,23 @@ final class SchemaOverwrite {
     }
   }
 
-  /** Spark reads all text types as strings. */
-  private static boolean differ(String stored, String wanted) {
-    ColumnType old = ColumnType.find(stored).orElse(null);
-    return ColumnType.find(wanted)
-        .filter(type -> !type.equals(old) && !(old != null && old.isText() && type.isText()))
+  /** Whether the column is a timestamp that the rows need not bring. */
+  private static boolean isFilled(String column, SfOptions options, TableDescription table) {
+    return table.designated().filter(column::equals).isPresent()
+        && (HiddenTime.isName(column) || options.on(SfOption.SERVER_TIMESTAMP));
+  }
+
+  /** Dates and local times are stored as timestamps, and only the record tells them apart. */
+  private static Optional<String> timeIn(@Nullable RecordedType recorded) {
+    return Optional.ofNullable(recorded).filter(RecordedType::isTime).map(RecordedType::sparkType);
+  }
+
+  /** Spark reads all text types as strings, and the server widens a decimal that it adds. */
+  private static boolean serves(String stored, ColumnType wanted) {
+    boolean mayBeWider = wanted.isText() || ColumnType.digits(wanted.type()) > 0;
+    return ColumnType.find(stored)
+        .filter(old ->
+            mayBeWider ? old.holdsAll(wanted) && old.scale() == wanted.scale() : old.equals(wanted))
         .isPresent();
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.driver.check;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
@@ -21,6 +22,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.StoredValues;
@@ -320,7 +322,12 @@ public final class StartCheck {
       SparkRules.appendWarning(options, stream, live).ifPresent(warnings::add);
     }
     if (live != null && replaced != null && options.on(SfOption.OVERWRITE_SCHEMA)) {
-      SchemaOverwrite.check(options, schema, live);
+      Map<String, RecordedType> types =
+          options.on(SfOption.RECORD_TYPES)
+              ? new ServerTables(config.connectSettings())
+                  .run((sql, host) -> RecordedTypes.of(sql, host, live))
+              : Map.of();
+      SchemaOverwrite.check(options, schema, live, types);
     }
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
