@@ -78,7 +78,7 @@ make_jre() { # JDK DIRECTORY
 
 # Copies the shared libraries that the JRE and QuestDB's native code need, as resolved by ldd.
 copy_libraries() { # ROOT JAR TEMP-DIRECTORY
-  local root=$1 jar=$2 native=$3 file
+  local root=$1 jar=$2 native=$3 file place
   mkdir "$native"
   (cd "$native" && jar xf "$jar" "$NATIVE")
   {
@@ -87,8 +87,10 @@ copy_libraries() { # ROOT JAR TEMP-DIRECTORY
       "$native/$NATIVE"/*.so 2>/dev/null || true
   } | awk '/=> \//{print $3} /^\t\/lib/{print $1}' | grep -vF "$root" | sort -u |
     while read -r file; do
-      mkdir -p "$root$(dirname "$file")"
-      cp -L "$file" "$root$file"
+      # The image has no ld.so.conf, so its loader searches only the standard directories.
+      [[ $file == /lib* ]] && place=$file || place=/usr/lib/${file##*/}
+      mkdir -p "$root$(dirname "$place")"
+      cp -L "$file" "$root$place"
     done
   for file in /lib/*-linux-gnu/libnss_files.so.2 /lib/*-linux-gnu/libresolv.so.2; do
     [ ! -e "$file" ] || { mkdir -p "$root$(dirname "$file")" && cp -L "$file" "$root$file"; }
