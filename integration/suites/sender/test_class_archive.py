@@ -28,7 +28,11 @@ from questdb_sf import SERVER_TIMESTAMP, Sender
 with Sender(addr=sys.argv[1]) as sender:
     exec(sys.argv[3])
     sender.row(sys.argv[2], columns={"x": 1}, at=SERVER_TIMESTAMP)
-print("memfd:questdb-sf-classes" in open("/proc/self/maps").read())
+from jpype import JClass
+java = JClass("java.lang.management.ManagementFactory").getRuntimeMXBean()
+# Java shares nothing if it rejects the archive that it is given.
+is_given = "SharedArchiveFile=/proc/self/fd/" in str(java.getInputArguments())
+print(is_given and "sharing" in str(java.getSystemProperties()["java.vm.info"]))
 """
 OPTIONS = ("QUESTDB_SF_JVM_OPTIONS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS")
 HEAP = 1 << 30
@@ -42,9 +46,7 @@ def uses_archive(
     environment |= {"XDG_CACHE_HOME": str(folder.parent), **variables}
     process = script(PROGRAM, server.addr, table, code, env=environment)
     out, err = process.communicate(timeout=120)
-    # Java 24 and later warn about JPype and Netty.
-    said = [line for line in err.splitlines() if line and not line.startswith("WARNING: ")]
-    assert (process.returncode, said) == (0, [])
+    assert (process.returncode, err) == (0, "")
     assert out in ("True\n", "False\n")
     return out == "True\n"
 
