@@ -116,11 +116,11 @@ def _replaces_second_day(option: str, value: str, mode: str) -> Callable[[Scene]
 
 def _condition_in_append(scene: Scene) -> str:
     rows, options = scene.rows(2, value=5), {"replaceWhere": SECOND_DAY}
-    first = error_of(lambda: scene.save(rows, "append", **options))
-    second = error_of(lambda: scene.save(rows, "overwrite", **options))
-    scene.reload(rows, **options)
+    message = error_of(lambda: scene.save(rows, "append", **options))
+    for _ in range(2):
+        scene.save(rows, "overwrite", **options)
     scene.assert_days(2, 10, 2, 2, 2, 2)
-    return first + second
+    return message
 
 
 def _condition_and_dynamic_mode(scene: Scene) -> str:
