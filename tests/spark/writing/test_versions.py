@@ -84,6 +84,14 @@ def test_a_stream_compares_in_each_table_despite_a_lost_answer(
     server.sql(f"DROP TABLE {table}_2")
 
 
+def test_an_allowed_omission_is_no_warning(spark, server, table, options, tmp_path, spark_log):
+    rows = changes(feed(tmp_path / "feed", batches=1, size=5).stream(spark)).drop("note")
+    options["allow"] = "COLUMNS_OMITTED"
+    finish(write_stream(rows, tmp_path / "checkpoint", options, availableNow=True))
+    assert stored(server, table) == [*MERGED[:2], [2, 5, None], [3, 6, None], [4, 7, None]]
+    assert "[COLUMNS_OMITTED]" not in spark_log()
+
+
 def assert_replay_merges(server, table, letters):
     assert len(stored(server, table)) == 4
     outcomes = dead_letters.replay(letters, server.addr)

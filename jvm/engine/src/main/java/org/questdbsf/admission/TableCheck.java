@@ -242,6 +242,8 @@ public final class TableCheck implements AdmissionCheck {
     TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
     once.begin(run);
     once.existed = existed;
+    once.warnsOfOmissions = warnsOfOmissions;
+    once.checkedOmissions = checkedOmissions;
     try {
       once.require(spec);
       once.admit(endpoint);
