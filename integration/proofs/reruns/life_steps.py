@@ -232,6 +232,8 @@ class Script:
             gap_days = {row.ts // DAY for row in self.model.gap or []}
             if missing and any(row.ts // DAY in gap_days for row in given):
                 act.error, act.must_fail = "TABLE_MISMATCH.*(not finished rewriting|differ)", True
+            if self.model.gap is not None:  # It reads the stored rows, to compare them.
+                act.error = f"{act.error}|{_IN_GAP}" if act.error else _IN_GAP
             given = missing
         self._require("repair", bool(given))
         self.model.write(given)
