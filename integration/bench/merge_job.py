@@ -89,7 +89,8 @@ class Race:
             if kind == "dimension":
                 key = f"id + if({is_new}, {turn * self._each_day}, 0)"
                 return _customers(spark.range(0, rows * step, step, 2), turn, key)
-            first = (DAYS - 1) * self._each_day + turn * (kind == "delete")
+            # Only odd IDs are deleted, because the largest merge updates each even one.
+            first = (DAYS - 1) * self._each_day + (2 * turn - 1) * (kind == "delete")
             numbers = spark.range(first, first + rows * step, step, 2)
             return _trades(numbers, self._each_day, turn, is_new)
 
