@@ -70,6 +70,12 @@ final class HeldKeys {
     keys.clear();
   }
 
+  /** Frees the pages, and fetches none before this timestamp. No older row may be looked up. */
+  void skipTo(long micros) {
+    clear();
+    pages.put(Long.MIN_VALUE, micros - 1);
+  }
+
   /** Makes every row within the span match, because the server does not tell the keys. */
   void giveUp() {
     matchesAll = true;

@@ -271,6 +271,11 @@ public final class KnownTables {
     });
   }
 
+  /** For statements that may take as long as any other. Takes a table that was looked up. */
+  public StoredValues valuesOf(TableState table) {
+    return new StoredValues(sql, server, table.table());
+  }
+
   private interface Question {
     TableState ask(SqlOverHttp sql) throws SqlFailure, InterruptedException;
   }

@@ -83,11 +83,16 @@ public record OmittedColumns(TableDescription table, List<String> names) {
 
   /** Conditions in SQL. A row has a value in some of the columns if it matches any condition. */
   public List<String> valueConditions() {
+    return valueConditions("");
+  }
+
+  /** Takes what precedes each column, such as a table's alias and a dot. */
+  List<String> valueConditions(String qualifier) {
     List<String> conditions = new ArrayList<>();
     for (int i = 0; i < names.size(); i += COLUMNS_PER_CONDITION) {
       conditions.add(
           names.subList(i, Math.min(names.size(), i + COLUMNS_PER_CONDITION)).stream()
-              .map(this::hasValue)
+              .map(name -> hasValue(qualifier, name))
               .collect(Collectors.joining(" OR ")));
     }
     return conditions;
@@ -100,8 +105,8 @@ public record OmittedColumns(TableDescription table, List<String> names) {
     return names.stream().map(Names::fold).map(held::of).reduce(TimeSpan.NONE, TimeSpan::plus);
   }
 
-  private String hasValue(String name) {
-    String column = Sql.identifier(name);
+  private String hasValue(String qualifier, String name) {
+    String column = qualifier + Sql.identifier(name);
     if (table.columnType(name).orElseThrow().endsWith("[]")) {
       return "cast(%s AS varchar) IS NOT NULL".formatted(column); // arrays have no IS NULL
     }

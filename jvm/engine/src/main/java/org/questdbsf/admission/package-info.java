@@ -19,7 +19,8 @@
  *       for a column that is too narrow, or is a {@link org.questdbsf.admission.TextColumn}.
  *   <li>{@link org.questdbsf.admission.PlainRules} keep a plain sender from inventing or erasing
  *       the {@link org.questdbsf.admission.HeldValues}, whose {@code HeldKeys} are compared as
- *       {@code RowKeys}. {@code UncheckedFrames} applies the rules to the rows of an outage.
+ *       {@code RowKeys}. {@code UncheckedFrames} applies the rules to the rows of an outage. {@link
+ *       org.questdbsf.admission.Erasures} compares the keys of a restarted stream.
  *   <li>{@link org.questdbsf.admission.TableDigests} pass a lookup on to other processes, and
  *       {@link org.questdbsf.admission.Receipts} keep the transactions that were acknowledged.
  * </ol>

@@ -174,6 +174,53 @@ class ValueRulesTest {
     assertEquals("[[4, 7]]", Arrays.deepToString(totals()));
   }
 
+  /** Runs a stream of the rows that this query adds to its source, keyed by a name and an ID. */
+  private void streamKeyed(String query) throws Exception {
+    Dataset<Row> added = SESSION.sql(query);
+    added.write().mode("append").parquet(source);
+    TestSpark.sink(
+            SESSION.readStream().schema(added.schema()).parquet(source), SERVER.port(), table)
+        .option("checkpointLocation", checkpoint)
+        .start()
+        .awaitTermination();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TIMESTAMP, SYMBOL", "TIMESTAMP_NS, VARCHAR"})
+  void aRestartedStreamFailsOnlyAtTheKeysOfAStoredValue(String time, String text) throws Exception {
+    sql(
+        ("CREATE TABLE @ (ts %s, name %s, id LONG, v INT, k0 INT) TIMESTAMP(ts) PARTITION BY DAY"
+                + " WAL DEDUP UPSERT KEYS(ts, name, id)")
+            .formatted(time, text));
+    String rows = "SELECT timestamp_micros(id) ts, '%s' name, %sL id FROM range(%s)";
+    streamKeyed(rows.formatted("b", 1, "1"));
+    // Another feed, with more keys than one query fetches.
+    sql(
+        "INSERT INTO @ (ts, name, id, v, k0) SELECT cast(x - 1 AS TIMESTAMP), 'a', 1,"
+            + " CASE WHEN x < 20000 THEN 1 END, CASE WHEN x = 20000 THEN 1 END"
+            + " FROM long_sequence(20000)");
+    streamKeyed(rows.formatted("b", 1, "19999, -1, -1, 1"));
+    streamKeyed(rows.formatted("a", 2, "0, 20000, 1000"));
+    assertEquals("[[40020, 19999]]", Arrays.deepToString(totals()));
+    String erasing =
+        "SELECT timestamp_micros(id) ts, if(id = 19999, 'a', 'b') name, 1L id"
+            + " FROM range(19999, -1, -1, 1)";
+    fails(() -> streamKeyed(erasing), "COLUMNS_OMITTED", "[v, k0]", "00:00:00.019999Z");
+    assertEquals("[[40020, 19999]]", Arrays.deepToString(totals()));
+    assertEquals(1L, SERVER.query("SELECT count(k0) FROM " + table).get(0)[0]);
+  }
+
+  @Test
+  void aKeyThatCannotBeComparedCountsAsEqual() throws Exception {
+    sql(
+        "CREATE TABLE @ (ts TIMESTAMP, id DOUBLE, v INT) TIMESTAMP(ts) PARTITION BY DAY WAL "
+            + KEYS);
+    streamKeyed("SELECT " + TS + ", 0.1D id");
+    sql("UPDATE @ SET v = 7");
+    fails(() -> streamKeyed("SELECT " + TS + ", 0.1D id"), "COLUMNS_OMITTED");
+    assertEquals("[[1, 7]]", Arrays.deepToString(totals()));
+  }
+
   private void runStream(long id) throws Exception {
     feed(id);
     StreamingQuery running = start(false);

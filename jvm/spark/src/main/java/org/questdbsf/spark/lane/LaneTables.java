@@ -27,6 +27,7 @@ import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
@@ -273,7 +274,14 @@ final class LaneTables {
   }
 
   /** Throws if the rows of a block must not be published; see {@link LateRules#checkRows}. */
-  void checkRows(TableBlock block, LaneSettings settings) {
+  void checkRows(TableBlock block, LaneSettings settings) throws InterruptedException {
+    RowGuards.Values values = settings.guards().values();
+    if (values != null && values.concerns(block)) {
+      if (!values.isCurrent() || casts.isCastByLoop(Names.fold(block.table()))) {
+        throw values.unknown("the table was lagging or could not be read when the stream started");
+      }
+      lookups.requireNoErasure(block, settings, values);
+    }
     new LateRules(settings, check.known())
         .checkRows(block, () -> likelyKeys(block.table(), settings));
   }

@@ -75,9 +75,6 @@ record LateRules(LaneSettings settings, KnownTables known) {
    * @param keys gives their table's deduplication keys, as far as the lane knows them
    */
   void checkRows(TableBlock block, Supplier<List<String>> keys) {
-    if (settings.guards().values() != null) {
-      settings.guards().values().check(block);
-    }
     if (TableLookups.driverSawTable(settings) || !KafkaKeys.areAmong(keys.get())) {
       return;
     }

@@ -2,21 +2,25 @@ package org.questdbsf.spark.lane;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import javax.annotation.Nullable;
+import org.questdbsf.admission.Erasures;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.RowGuards;
 import org.questdbsf.status.SenderState;
 
 /**
@@ -178,6 +182,49 @@ final class TableLookups {
     var tableCache = check.known();
     var spec = settings.table(table);
     return tableCache.forRows(spec, bypassCache, withPartitions, patient);
+  }
+
+  /**
+   * Throws COLUMNS_OMITTED if a row would erase a stored value. Only the server can tell, so even a
+   * task that stores its rows on disk waits for it.
+   */
+  void requireNoErasure(TableBlock block, LaneSettings settings, RowGuards.Values values)
+      throws InterruptedException {
+    long budgetMillis = settings.config().reconnectMaxDurationMillis();
+    Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budgetMillis);
+    try {
+      while (true) {
+        try {
+          compareKeys(block, settings, values);
+          return;
+        } catch (SqlFailure e) {
+          if (e.isPermanent()) {
+            throw values.unknown(e.describe());
+          }
+          tellSendLoopOfWait(block.table(), e);
+          pauseOrGiveUp(block.table(), budgetMillis, wait, e);
+        }
+      }
+    } finally {
+      check.endWait();
+    }
+  }
+
+  private void compareKeys(TableBlock block, LaneSettings settings, RowGuards.Values values)
+      throws SqlFailure, InterruptedException {
+    TableState state =
+        askServer(
+            block.table(), settings, /* bypassCache= */ false, runHasOldRows, /* patient= */ true);
+    if (state == null
+        || state.table() == null
+        || values.columns().stream().anyMatch(name -> state.table().columnType(name).isEmpty())) {
+      throw values.unknown("the table no longer shows these columns");
+    }
+    OptionalLong erasing =
+        new Erasures(check.known().valuesOf(state), values.columns(), values.times()).in(block);
+    if (erasing.isPresent()) {
+      throw values.erased(erasing.getAsLong());
+    }
   }
 
   /** The send loop keeps this reason until {@code check.endWait()}. */

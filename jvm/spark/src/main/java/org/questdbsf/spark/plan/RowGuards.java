@@ -28,19 +28,42 @@ public record RowGuards(
 
   /**
    * The time range of the stored values in omitted columns. The designated timestamp is always a
-   * key, so a row outside that range erases none.
+   * key, so a row outside that range erases none, and costs no request. Within it, the keys decide.
    *
-   * @param rejection the message for a row within it
+   * @param isCurrent whether the table had applied its WAL, so that queries show all of these keys
+   * @param subject names the columns and their table
    */
-  public record Values(TimeSpan times, String rejection) implements Serializable {
-    /** Throws COLUMNS_OMITTED if a row of the block is within the range. */
-    public void check(TableBlock block) {
+  public record Values(
+      List<String> columns, TimeSpan times, boolean isCurrent, String subject, String advice)
+      implements Serializable {
+    /** Whether a row of the block is within the range. */
+    public boolean concerns(TableBlock block) {
       for (int row = 0; row < block.rows(); row++) {
         if (block.newestMicros(row, row + 1) >= times.oldestMicros()
             && block.oldestMicros(row, row + 1) <= times.newestMicros()) {
-          throw new SfException(ErrorCode.COLUMNS_OMITTED, rejection);
+          return true;
         }
       }
+      return false;
+    }
+
+    /** The error for a row that has the keys of a stored value. */
+    public SfException erased(long micros) {
+      return new SfException(
+          ErrorCode.COLUMNS_OMITTED,
+          ("the rows lack the %s. The stream's row at %s would erase a value that may be stored"
+                  + " there under its deduplication keys. %s")
+              .formatted(subject, new TimeSpan(micros, micros).oldest(), advice));
+    }
+
+    /** The error for a row within the range, if its keys cannot be compared. */
+    public SfException unknown(String reason) {
+      return new SfException(
+          ErrorCode.COLUMNS_OMITTED,
+          ("the rows lack the %s, where values are stored from %s to %s. A row of the stream is in"
+                  + " that range, and its keys cannot be compared with the stored ones: %s. Restart"
+                  + " the stream to compare them again. %s")
+              .formatted(subject, times.oldest(), times.newest(), reason, advice));
     }
   }
 

@@ -38,7 +38,7 @@ import org.slf4j.Logger;
  *
  * <p>A column that is added while a stream runs must not stop it. Each write in {@code
  * foreachBatch} is checked, so the later ones take the verdict of the first. A restarted stream
- * runs until it has a row within the time range of such a column's values.
+ * runs until it has a row with the keys of such a column's value.
  *
  * @param schema the one that the plan was made of
  */
@@ -88,15 +88,15 @@ record ValueRules(StoredValues stored, SfOptions options, RowPlan plan, StructTy
   /** Empty for a new stream, and if the server does not tell where the values are. */
   private Optional<RowGuards.Values> guardOfRestart(boolean resumes) throws InterruptedException {
     try {
+      boolean isCurrent = resumes && stored.awaitApplied();
       TimeSpan times = resumes ? omitted().timesOfValues(stored) : TimeSpan.NONE;
       if (times.isEmpty() || times.oldestMicros() == Long.MIN_VALUE) {
         return Optional.empty();
       }
-      String rejection =
-          ("the rows lack the %s, where values are stored from %s to %s. A row of the stream is in"
-                  + " that range, and would erase them if it has a stored row's keys. %s")
-              .formatted(omitted(), times.oldest(), times.newest(), omitted().adviceToKeep());
-      return Optional.of(new RowGuards.Values(times, rejection));
+      OmittedColumns omitted = omitted();
+      return Optional.of(
+          new RowGuards.Values(
+              omitted.names(), times, isCurrent, omitted.toString(), omitted.adviceToKeep()));
     } catch (SqlFailure e) {
       LOG.debug("Cannot look for the range of values in table '{}'.", table().name(), e);
       return Optional.empty();
