@@ -300,13 +300,28 @@ public record StreamPlan(
           .collect(Collectors.toUnmodifiableSet());
     }
 
+    /** Whether a value is always 0, 1 or null, so that its sum is a count. */
+    private static boolean isTally(Expression value) {
+      List<Expression> parts = Trees.children(value);
+      return switch (value.nodeName()) {
+        case "Literal" -> String.valueOf(((Literal) value).value()).matches("0|1|null");
+        case "Cast" -> parts.get(0).dataType().typeName().equals("boolean");
+        case "If", "CaseWhen" -> // only the conditions are Boolean, since the result is summed
+            parts.stream()
+                .allMatch(part -> part.dataType().typeName().equals("boolean") || isTally(part));
+        default -> false;
+      };
+    }
+
     private static Set<String> ofAggregate(Expression function) {
       Set<String> sources = new HashSet<>(Set.of(CHANGING, AGGREGATED));
       sources.addAll(
           switch (function.nodeName()) {
-            case "Count", "Max" -> Set.of(STAYS, GROWS);
+            case "Count", "count_if", "Max" -> Set.of(STAYS, GROWS);
             case "Min" -> Set.of(STAYS, SHRINKS);
-            case "Sum", "Average" -> Set.of(STAYS);
+            case "Sum" ->
+                isTally(Trees.children(function).get(0)) ? Set.of(STAYS, GROWS) : Set.of(STAYS);
+            case "Average" -> Set.of(STAYS);
             default -> Set.<String>of();
           });
       // Spark orders NaN above all numbers, so it never replaces a minimum.
