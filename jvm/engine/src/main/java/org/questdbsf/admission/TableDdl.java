@@ -235,13 +235,17 @@ final class TableDdl {
         throw new SfException(
             ErrorCode.CONFIG_INVALID_VALUE,
             "dedup_keys names '%s', which is not a column of table '%s'; it has %s.%s"
-                .formatted(
-                    key,
-                    spec.table,
-                    names,
-                    KafkaKeys.isOneOf(key, dedupKeys) ? " " + KafkaKeys.IF_MISSING : ""));
+                .formatted(key, spec.table, names, adviceOnMissing(key, dedupKeys)));
       }
     }
+  }
+
+  private static String adviceOnMissing(String key, List<String> dedupKeys) {
+    if (key.equalsIgnoreCase(TableSpec.ROW_ID)) {
+      return " To copy the row IDs of another table, add select(\"*\", \"sf_row_id\") after the"
+          + " read, which omits that metadata column.";
+    }
+    return KafkaKeys.isOneOf(key, dedupKeys) ? " " + KafkaKeys.IF_MISSING : "";
   }
 
   static String upsertKeys(Collection<String> keys) {

@@ -234,6 +234,18 @@ class ValueRulesTest {
   }
 
   @Test
+  void aCopyThatLacksRowIdsIsToldToSelectThem() {
+    String advice = "select(\"*\", \"sf_row_id\")";
+    fails(
+        () -> append(TS + ", 1L id", Map.of("timestamp", "ts", "dedup_keys", "sf_row_id")), advice);
+    sql(
+        "CREATE TABLE @ (ts TIMESTAMP, id LONG, sf_row_id UUID) TIMESTAMP(ts) PARTITION BY DAY"
+            + " WAL");
+    fails(() -> inCatalog("INSERT INTO @ SELECT " + TS + ", 1L id"), "SELECT *, sf_row_id", advice);
+    assertEquals("[]", stored("id"));
+  }
+
+  @Test
   void aStreamWithRowIdsMayLackAColumn() throws Exception {
     sql(
         "CREATE TABLE @ (ts TIMESTAMP, id LONG, v INT, sf_row_id UUID) TIMESTAMP(ts)"

@@ -101,14 +101,23 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   private StructType byPosition(StructType rows) {
     StructField[] fields = rows.fields().clone();
     if (fields.length != columns.fields().length) {
+      boolean lacksIds =
+          NullIds.position(rows) < 0
+              && NullIds.position(columns) == fields.length
+              && columns.length() == fields.length + 1;
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          "table '%s' has %s columns (%s), but the rows have %s. List the columns: INSERT INTO t (a, b)."
+          "table '%s' has %s columns (%s), but the rows have %s. %s"
               .formatted(
                   table.name(),
                   columns.fields().length,
                   String.join(", ", columns.fieldNames()),
-                  fields.length));
+                  fields.length,
+                  lacksIds
+                      ? "To copy the row IDs of another table, which a star omits, use SELECT *,"
+                          + " sf_row_id or select(\"*\", \"sf_row_id\"). Otherwise list the"
+                          + " columns: INSERT INTO t (a, b)."
+                      : "List the columns: INSERT INTO t (a, b)."));
     }
     for (int i = 0; i < fields.length; i++) {
       fields[i] = as(fields[i], columns.fields()[i]);
