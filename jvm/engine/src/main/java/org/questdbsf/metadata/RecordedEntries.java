@@ -189,7 +189,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         drop(id);
       }
     }
-    if (awaitBriefly(TABLE, APPLY_MILLIS) == WalProgress.SUSPENDED) {
+    if (awaitBriefly(TABLE, APPLY_MILLIS) == WalState.SUSPENDED) {
       throw new SfException(
           ErrorCode.TABLE_SUSPENDED,
           "table %1$s is suspended; run ALTER TABLE %1$s RESUME WAL.".formatted(TABLE));
@@ -307,9 +307,9 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         .formatted(TABLE, key(to.id()), to.id(), literal(to.directory()), key(earlier));
   }
 
-  /** Unlike {@link WalProgress#await}, gives up after this time even if the server advances. */
-  WalProgress awaitBriefly(String table, long millis) throws SqlFailure, InterruptedException {
-    return WalProgress.await(sql, host, table, millis, true);
+  /** Waits for a table's WAL, but gives up after this time even if the server advances. */
+  WalState awaitBriefly(String table, long millis) throws SqlFailure, InterruptedException {
+    return WalWait.awaitBriefly(sql, host, table, millis);
   }
 
   private static String key(long id) {

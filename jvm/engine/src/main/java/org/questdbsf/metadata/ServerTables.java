@@ -128,12 +128,13 @@ public final class ServerTables {
   public static void awaitTransaction(
       SqlOverHttp sql, Endpoint host, String table, long transaction, long timeoutMillis)
       throws SqlFailure, InterruptedException {
-    WalProgress progress = WalProgress.await(sql, host, table, timeoutMillis, false, transaction);
-    if (progress == WalProgress.APPLIED) {
+    WalState reached =
+        WalWait.awaitTable(sql, host, table, WalGoal.upTo(transaction), timeoutMillis);
+    if (reached.isCaughtUp()) {
       return;
     }
     String state =
-        progress == WalProgress.SUSPENDED
+        reached == WalState.SUSPENDED
             ? "is suspended. Fix the cause that wal_tables() shows, then run ALTER TABLE %s RESUME WAL"
                 .formatted(Sql.identifier(table))
             : "has applied nothing for %s ms. Look at wal_tables() and the server's log"

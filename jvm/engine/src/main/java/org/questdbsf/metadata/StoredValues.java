@@ -18,12 +18,11 @@ public record StoredValues(SqlOverHttp sql, Endpoint host, TableDescription tabl
     if (now == null) {
       return !table.walEnabled();
     }
-    long goal = now.logged();
-    while (now != null && now.applied() < goal && !now.suspended() && !wait.isOver()) {
-      wait.pause();
-      now = status();
-    }
-    return now != null && now.applied() >= goal;
+    WalGoal goal = WalGoal.exactly(now.logged());
+    WalState reached =
+        WalWait.within(wait)
+            .poll(goal.check(now), () -> goal.check(status()), state -> state != WalState.BEHIND);
+    return reached == WalState.APPLIED;
   }
 
   private WalMetadata.Status status() throws SqlFailure, InterruptedException {

@@ -15,8 +15,9 @@
  * org.questdbsf.metadata.KafkaKeys} the keys of a table that is filled from Kafka.
  *
  * <p>{@link org.questdbsf.metadata.WalMetadata} has all SQL over the server's WAL metadata, for
- * every module. {@link org.questdbsf.metadata.WalProgress} waits for a WAL, and {@link
- * org.questdbsf.metadata.TableFloors} for the transaction that a statement must see.
+ * every module. {@link org.questdbsf.metadata.WalWait} is the one wait for a WAL, up to a {@link
+ * org.questdbsf.metadata.WalGoal}. {@link org.questdbsf.metadata.TableFloors} remembers the
+ * transaction that a statement must see.
  *
  * <p>May depend on: {@code error}, {@code lexer}, {@code net}, {@code net.sql}, {@code qwp}, {@code
  * runtime}.

@@ -1,6 +1,7 @@
 package org.questdbsf.runtime;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
 
 /**
  * A wait for something that sends no event, such as a change in a server's tables. The caller
@@ -9,25 +10,32 @@ import java.util.concurrent.TimeUnit;
 public final class Wait {
   private final Clock clock;
   private final long longestPause;
+  private final LongUnaryOperator growth;
   private long nextPause;
   private long limitMillis;
   private long began;
 
-  private Wait(Clock clock, long firstPause, long longestPause) {
+  private Wait(Clock clock, long firstPause, long longestPause, LongUnaryOperator growth) {
     this.clock = clock;
     this.nextPause = firstPause;
     this.longestPause = longestPause;
+    this.growth = growth;
     this.began = clock.nanoTime();
   }
 
   /** Begins a wait without a limit, whose pauses have this length. */
   public static Wait every(Clock clock, long millis) {
-    return new Wait(clock, millis, millis);
+    return new Wait(clock, millis, millis, pause -> pause);
   }
 
   /** Begins a wait without a limit, whose pauses double. */
   public static Wait doubling(Clock clock, long firstMillis, long longestMillis) {
-    return new Wait(clock, firstMillis, longestMillis);
+    return new Wait(clock, firstMillis, longestMillis, pause -> 2 * pause);
+  }
+
+  /** Begins a wait without a limit, whose pauses grow by the length of the first. */
+  public static Wait rising(Clock clock, long firstMillis, long longestMillis) {
+    return new Wait(clock, firstMillis, longestMillis, pause -> pause + firstMillis);
   }
 
   /** Limits the wait. As in the options, 0 means no limit. */
@@ -39,6 +47,11 @@ public final class Wait {
   /** Counts the limit from now, because what is awaited has shown progress. */
   public void extend() {
     began = clock.nanoTime();
+  }
+
+  /** Takes this much off the time that it has lasted. */
+  public void extendBy(long millis) {
+    began += TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
   /** How long it has lasted, since it began or was extended. */
@@ -57,6 +70,6 @@ public final class Wait {
   /** Sleeps until the next look. */
   public void pause() throws InterruptedException {
     clock.sleep(nextPause);
-    nextPause = Math.min(2 * nextPause, longestPause);
+    nextPause = Math.min(growth.applyAsLong(nextPause), longestPause);
   }
 }

@@ -48,6 +48,15 @@ class WaitTest {
   }
 
   @Test
+  void pausesRiseByTheFirstUpToTheLongest() throws Exception {
+    Wait wait = Wait.rising(clock, 5, 18).atMost(60);
+    while (!wait.isOver()) {
+      wait.pause();
+    }
+    assertEquals(List.of(5L, 10L, 15L, 18L, 18L), pauses);
+  }
+
+  @Test
   void progressBeginsTheLimitAgain() throws Exception {
     Wait wait = Wait.every(clock, 60).atMost(100);
     wait.pause();

@@ -12,7 +12,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.metadata.WalGoal;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
@@ -157,7 +158,8 @@ final class RealReplay implements AutoCloseable {
   private void awaitApplied() throws SqlFailure, InterruptedException {
     for (List<Object> table :
         sql.query(host, "SELECT name FROM wal_tables() WHERE name LIKE 'sim%'").rows()) {
-      WalProgress.await(sql, host, (String) table.get(0), 1000 * PATIENCE_SECONDS);
+      WalWait.awaitTable(
+          sql, host, (String) table.get(0), WalGoal.endOfWal(), 1000 * PATIENCE_SECONDS);
     }
   }
 

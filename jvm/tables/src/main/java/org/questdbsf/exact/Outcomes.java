@@ -12,7 +12,9 @@ import java.util.function.BinaryOperator;
 import org.questdbsf.audit.StatementCount;
 import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
@@ -37,24 +39,11 @@ final class Outcomes {
    * stuck.
    */
   static boolean awaitLogged(StagingSql db, String table) throws SqlFailure, InterruptedException {
-    long last = Long.MAX_VALUE;
-    long applied = -1;
-    for (Wait wait = Wait.doubling(db.clock(), 1, StagingSql.POLL_MILLIS).atMost(STALL_MILLIS);
-        ;
-        wait.pause()) {
-      WalMetadata.Status now = WalMetadata.status(db.sql(), db.host(), table).orElse(null);
-      if (now == null) {
-        return true;
-      }
-      last = Math.min(last, now.logged());
-      if (now.applied() > applied) {
-        applied = now.applied();
-        wait.extend();
-      }
-      if (now.applied() >= last || now.suspended() || wait.isOver()) {
-        return now.applied() >= last;
-      }
-    }
+    Wait time = Wait.doubling(db.clock(), 1, StagingSql.POLL_MILLIS).atMost(STALL_MILLIS);
+    return WalWait.untilStalled(time)
+        .ignoringReplay()
+        .await(WalGoal.endOfWal(), WalWait.statusOf(db.sql(), db.host(), table))
+        .isCaughtUp();
   }
 
   /**

@@ -7,9 +7,12 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableEntry;
+import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Status;
 import org.questdbsf.metadata.WalMetadata.Suspension;
+import org.questdbsf.metadata.WalState;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -90,12 +93,14 @@ final class LoggedChange {
         return;
       }
       before = now.get();
-      Wait wait = Wait.doubling(sql.context().clock(), 2, PAUSE_MILLIS).atMost(CATCH_UP_MILLIS);
-      Status seen = before;
-      while (seen.applied() < before.logged() && !seen.suspended() && !wait.isOver()) {
-        wait.pause();
-        seen = status(sql, table).orElse(before);
-      }
+      Wait time = Wait.doubling(sql.context().clock(), 2, PAUSE_MILLIS).atMost(CATCH_UP_MILLIS);
+      WalGoal backlog = WalGoal.exactly(before.logged());
+      Status seen =
+          WalWait.within(time)
+              .poll(
+                  before,
+                  () -> status(sql, table).orElse(before),
+                  log -> backlog.check(log) != WalState.BEHIND);
       isBehindBacklog = seen.applied() < before.logged();
       succeeded = Math.min(seen.applied(), WalMetadata.lastSucceeded(sql, host, table.name()));
     } catch (SqlFailure | SfException e) {
@@ -129,62 +134,105 @@ final class LoggedChange {
       first = updated;
       last = updated;
     }
-    boolean needsEvidence = mayFailLater() && first <= last;
     long limitMillis = Math.max(timeoutMillis, ServerTables.TIMEOUT_MILLIS);
-    Wait wait = Wait.every(sql.context().clock(), PAUSE_MILLIS).atMost(limitMillis);
-    while (now != null && now.applied() <= last) {
+    return new Sent(sql, table, first, last, limitMillis, clean).await(now);
+  }
+
+  /**
+   * What one look has found. A final verdict without an error means that the statement is applied.
+   */
+  private record Verdict(boolean isFinal, SfException error) {
+    static final Verdict PENDING = new Verdict(false, null);
+    static final Verdict APPLIED = new Verdict(true, null);
+
+    static Verdict failed(SfException error) {
+      return new Verdict(true, error);
+    }
+  }
+
+  /** The statement after it was sent, as one of the transactions {@code first} to {@code last}. */
+  private final class Sent {
+    private final SqlOverHttp sql;
+    private final TableEntry table;
+    private final long first;
+    private final long last;
+    private final long limitMillis;
+    private final UnaryOperator<String> clean;
+
+    /** Has no limit of its own, because none applies once the status counts the statement. */
+    private final Wait stall;
+
+    Sent(
+        SqlOverHttp sql,
+        TableEntry table,
+        long first,
+        long last,
+        long limitMillis,
+        UnaryOperator<String> clean) {
+      this.sql = sql;
+      this.table = table;
+      this.first = first;
+      this.last = last;
+      this.limitMillis = limitMillis;
+      this.clean = clean;
+      this.stall = Wait.every(sql.context().clock(), PAUSE_MILLIS);
+    }
+
+    Optional<SfException> await(Status now) throws SqlFailure, InterruptedException {
+      WalWait wait = WalWait.untilStalled(stall);
+      Verdict verdict =
+          wait.poll(
+              judge(now, wait),
+              () -> judge(status(sql, table).orElse(null), wait),
+              Verdict::isFinal);
+      return Optional.ofNullable(verdict.error());
+    }
+
+    private Verdict judge(Status now, WalWait wait) throws SqlFailure, InterruptedException {
+      if (now == null || now.applied() > last) {
+        return Verdict.APPLIED;
+      }
+      wait.notePosition(now.applied());
       boolean counted = now.applied() == last;
+      boolean needsEvidence = mayFailLater() && first <= last;
       if (counted
           && (!needsEvidence || WalMetadata.lastSucceeded(sql, host, table.name()) >= last)) {
-        break;
+        return Verdict.APPLIED;
       } else if (now.suspended()) {
         Suspension stop = WalMetadata.suspension(sql, host, table.name()).orElse(null);
         if (stop != null && stop.applied() == now.applied()) {
           return counted && stop.message().isEmpty()
-              ? Optional.empty() // somebody has suspended it by hand since
-              : Optional.of(suspended(sql, table, stop, first, last, clean));
+              ? Verdict.APPLIED // somebody has suspended it by hand since
+              : Verdict.failed(suspended(stop));
         }
-      } else if (counted && wait.millis() >= SUSPENSION_MILLIS) {
-        break;
+      } else if (counted && stall.millis() >= SUSPENSION_MILLIS) {
+        return Verdict.APPLIED;
       }
-      if (!counted && wait.isOver()) {
-        return Optional.of(late(table, limitMillis));
-      }
-      wait.pause();
-      long applied = now.applied();
-      now = status(sql, table).orElse(null);
-      if (now != null && now.applied() > applied) {
-        wait.extend();
-      }
+      return !counted && stall.millis() >= limitMillis
+          ? Verdict.failed(late(table, limitMillis))
+          : Verdict.PENDING;
     }
-    return Optional.empty();
-  }
 
-  private SfException suspended(
-      SqlOverHttp sql,
-      TableEntry table,
-      Suspension stop,
-      long first,
-      long last,
-      UnaryOperator<String> clean)
-      throws SqlFailure, InterruptedException {
-    Suspension explained = SuspendedTable.explained(stop, sql, host, table.name());
-    SuspendedTable suspended = new SuspendedTable(statement, host, table.name(), explained, clean);
-    if (before == null) {
-      return suspended.waiting();
+    private SfException suspended(Suspension stop) throws SqlFailure, InterruptedException {
+      Suspension explained = SuspendedTable.explained(stop, sql, host, table.name());
+      SuspendedTable suspended =
+          new SuspendedTable(statement, host, table.name(), explained, clean);
+      if (before == null) {
+        return suspended.waiting();
+      }
+      long known = Math.max(succeeded, WalMetadata.lastSucceeded(sql, host, table.name()));
+      long own = suspended.ownFailure(new Trace(before, known, first, last));
+      if (own < 0) {
+        return suspended.waiting();
+      }
+      // A table never applies its WAL again after a schema change was skipped.
+      boolean skippable =
+          statement.isUpdate()
+              || !sql.lookUp(host, WalMetadata.writersSql(table.name(), own - 1, own), true)
+                  .rows()
+                  .isEmpty();
+      return skippable ? suspended.failed(own) : suspended.inSchemaChange();
     }
-    long known = Math.max(succeeded, WalMetadata.lastSucceeded(sql, host, table.name()));
-    long own = suspended.ownFailure(new Trace(before, known, first, last));
-    if (own < 0) {
-      return suspended.waiting();
-    }
-    // A table never applies its WAL again after a schema change was skipped.
-    boolean skippable =
-        statement.isUpdate()
-            || !sql.lookUp(host, WalMetadata.writersSql(table.name(), own - 1, own), true)
-                .rows()
-                .isEmpty();
-    return skippable ? suspended.failed(own) : suspended.inSchemaChange();
   }
 
   private SfException late(TableEntry table, long limitMillis) {

@@ -12,8 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Status;
+import org.questdbsf.metadata.WalState;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -42,7 +45,7 @@ public final class CatchUp {
   private final Set<String> wanted = new LinkedHashSet<>();
 
   // All keys are names in lower case.
-  private final Map<String, Long> goals = new HashMap<>();
+  private final Map<String, WalGoal> goals = new HashMap<>();
   private final Set<String> reached = new HashSet<>();
   private final Map<String, Lag> lags = new LinkedHashMap<>();
   private final Map<String, Boolean> deferred = new HashMap<>();
@@ -74,25 +77,30 @@ public final class CatchUp {
 
   /** Waits, and returns what is still behind, each view after its base. */
   public List<Lag> await(Patience patience) throws SqlFailure, InterruptedException {
-    Wait wait = Wait.doubling(sql.context().clock(), 5, 100);
-    while (!wanted.isEmpty()) {
-      Map<String, List<Long>> before = pending;
-      look();
-      if (!pending.equals(before)) {
-        wait.extend();
-      }
-      if (!pending.isEmpty()) {
-        if (patience.isOver(pending, wait)) {
-          break;
-        }
-        wait.pause();
-      }
-      if (!relist() && pending.isEmpty()) {
-        break;
-      }
+    if (wanted.isEmpty()) {
+      return List.of();
     }
+    Wait time = Wait.doubling(sql.context().clock(), 5, 100);
+    WalWait wait = WalWait.untilStalled(time);
+    wait.poll(
+        lookAndConfirm(wait),
+        () -> {
+          relist();
+          return lookAndConfirm(wait);
+        },
+        behind -> behind.isEmpty() || patience.isOver(behind, time));
     pending.keySet().forEach(name -> lags.putIfAbsent(name, slow(name)));
     return List.copyOf(lags.values());
+  }
+
+  /** Returns what is pending. If that is nothing, a new listing must agree. */
+  private Map<String, List<Long>> lookAndConfirm(WalWait wait)
+      throws SqlFailure, InterruptedException {
+    do {
+      look();
+      wait.notePosition(pending);
+    } while (pending.isEmpty() && relist());
+    return pending;
   }
 
   /** Whether the last listing shows a refresh of an awaited view that has not ended. */
@@ -149,8 +157,7 @@ public final class CatchUp {
     path.add(name);
     MaterializedView view = views.find(name).orElse(null);
     boolean isRefreshed = view == null || goals.containsKey(name) || isRefreshed(view, path);
-    // The WAL is shorter than the goal if the table was replaced.
-    if (isRefreshed && log.applied() >= goals.merge(name, log.logged(), Math::min)) {
+    if (isRefreshed && goal(name).check(log) == WalState.APPLIED) {
       reached.add(name);
       return true;
     }
@@ -189,11 +196,15 @@ public final class CatchUp {
       lag(view.name(), ofBase.cause(), behindWithBase(view));
     }
     if (!logs.containsKey(base)) { // this user may not see it, so only the view's row tells
-      goals.merge(base, Math.max(0, view.baseTxn()), Math::min);
+      goal(base).lowerTo(Math.max(0, view.baseTxn()));
     }
     // A base without any transaction has nothing to show.
-    long goal = goals.getOrDefault(base, 0L);
+    long goal = goals.containsKey(base) ? goals.get(base).transaction() : 0;
     return goal == 0 || view.appliedTxn() >= goal;
+  }
+
+  private WalGoal goal(String name) {
+    return goals.computeIfAbsent(name, unused -> WalGoal.endOfWal());
   }
 
   private boolean isBehindBase(MaterializedView view) {

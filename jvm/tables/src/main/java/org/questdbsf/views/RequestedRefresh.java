@@ -8,6 +8,8 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalState;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -41,27 +43,32 @@ public record RequestedRefresh(MaterializedView before, long goal, boolean isFul
    * after a minute without progress.
    */
   Optional<Warning> await(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    Wait wait = Wait.doubling(sql.context().clock(), 5, 100).atMost(ServerTables.TIMEOUT_MILLIS);
-    long applied = -1;
-    while (!ViewList.of(sql, host).find(before.name()).map(this::hasEnded).orElse(true)) {
-      WalMetadata.Status log = status(sql, host, Names.fold(before.name()));
-      long now = log == null ? 0 : log.applied();
-      if (log != null && log.suspended()) {
-        return Optional.of(
-            new Warning(WarningCode.WAL_SUSPENDED, CatchUp.suspended(before.name(), true)));
-      } else if (now != applied) {
-        wait.extend();
-      } else if (wait.isOver()) {
-        return Optional.of(
-            new Warning(
-                WarningCode.CHANGES_PENDING,
-                "The refresh of materialized view '%s' has not ended yet. Check materialized_views()."
-                    .formatted(before.name())));
-      }
-      applied = now;
-      wait.pause();
+    Wait time = Wait.doubling(sql.context().clock(), 5, 100).atMost(ServerTables.TIMEOUT_MILLIS);
+    WalWait wait = WalWait.untilStalled(time);
+    WalState reached = wait.poll(() -> look(sql, host, wait), state -> state != WalState.BEHIND);
+    return switch (reached) {
+      case APPLIED, NO_WAL -> Optional.empty();
+      case SUSPENDED ->
+          Optional.of(
+              new Warning(WarningCode.WAL_SUSPENDED, CatchUp.suspended(before.name(), true)));
+      case BEHIND ->
+          Optional.of(
+              new Warning(
+                  WarningCode.CHANGES_PENDING,
+                  "The refresh of materialized view '%s' has not ended yet. Check materialized_views()."
+                      .formatted(before.name())));
+    };
+  }
+
+  /** Only the listing of views shows the end. The view's WAL shows progress. */
+  private WalState look(SqlOverHttp sql, Endpoint host, WalWait wait)
+      throws SqlFailure, InterruptedException {
+    if (ViewList.of(sql, host).find(before.name()).map(this::hasEnded).orElse(true)) {
+      return WalState.APPLIED;
     }
-    return Optional.empty();
+    WalMetadata.Status log = status(sql, host, Names.fold(before.name()));
+    wait.notePosition(log == null ? 0L : log.applied());
+    return log != null && log.suspended() ? WalState.SUSPENDED : WalState.BEHIND;
   }
 
   private boolean hasEnded(MaterializedView now) {

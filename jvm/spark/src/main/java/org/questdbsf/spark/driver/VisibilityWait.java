@@ -26,7 +26,9 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
+import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -402,49 +404,61 @@ public final class VisibilityWait {
   /** Waits for what the logs hold at the first look, so that a live feed does not prolong it. */
   private void awaitApplied(WrittenTables.OnServer server, Endpoint host, LogPositions logs)
       throws InterruptedException {
-    Map<String, Long> targets = new HashMap<>();
-    while (true) {
-      Set<String> behind = new TreeSet<>();
-      try {
-        for (WalMetadata.Status log : logs.of(server, host)) {
-          String name = log.table();
-          if (server.covers(name)) {
-            if (log.suspended()) {
-              throw error(Advice.suspended(clock.now(), List.of(name)), null);
-            }
-            if (log.applied() < targets.merge(name, log.logged(), Math::min)) {
-              behind.add(name);
-            }
-          }
-        }
-      } catch (SqlFailure e) {
-        pauseAfter(e, server, host);
-        continue;
-      }
-      if (behind.isEmpty()) {
-        return;
-      }
-      pause("QuestDB has acknowledged them, and is still applying the log of " + behind);
+    Map<String, WalGoal> goals = new HashMap<>();
+    Lagging last =
+        WalWait.within(wait).poll(() -> lagging(server, host, logs, goals), this::isFinal);
+    if (last.failure() != null) {
+      throw unanswered(last.failure(), server, host);
+    } else if (!last.tables().isEmpty()) {
+      throw timedOut(
+          "QuestDB has acknowledged them, and is still applying the log of " + last.tables());
     }
   }
 
-  /** Waits after a question has failed, or ends the call. */
-  private void pauseAfter(SqlFailure failure, WrittenTables.OnServer server, Endpoint host)
+  /** The tables that are behind their goals at one look, or why the server did not tell. */
+  private record Lagging(Set<String> tables, @Nullable SqlFailure failure) {}
+
+  private Lagging lagging(
+      WrittenTables.OnServer server, Endpoint host, LogPositions logs, Map<String, WalGoal> goals)
       throws InterruptedException {
-    String why = host + " does not say whether it shows them: " + failure.describe();
-    boolean neverHadSql = failure.isNoSql() && !failure.isWithdrawn();
-    if (impatient) {
-      throw error(verdict(), why);
+    Set<String> behind = new TreeSet<>();
+    try {
+      for (WalMetadata.Status log : logs.of(server, host)) {
+        String name = log.table();
+        if (server.covers(name)) {
+          if (log.suspended()) { // even if it has reached its goal
+            throw error(Advice.suspended(clock.now(), List.of(name)), null);
+          }
+          if (!goals.computeIfAbsent(name, unused -> WalGoal.endOfWal()).check(log).isCaughtUp()) {
+            behind.add(name);
+          }
+        }
+      }
+      return new Lagging(behind, null);
+    } catch (SqlFailure e) {
+      return new Lagging(Set.of(), e);
     }
-    if (!neverHadSql && !wait.isOver()) {
-      wait.pause();
-      return;
+  }
+
+  private boolean isFinal(Lagging now) {
+    return now.failure() == null ? now.tables().isEmpty() : impatient || neverHadSql(now.failure());
+  }
+
+  private static boolean neverHadSql(SqlFailure failure) {
+    return failure.isNoSql() && !failure.isWithdrawn();
+  }
+
+  /** The error for a failed question that is not repeated. */
+  private SfException unanswered(SqlFailure failure, WrittenTables.OnServer server, Endpoint host) {
+    String why = host + " does not say whether it shows them: " + failure.describe();
+    if (impatient) {
+      return error(verdict(), why);
     }
     if (failure.isNoSql()) {
       List<QueryState> awaited = queries.get();
       registry.loop.post(state -> state.queries().refusalWasRaised(awaited, server.login()));
     }
-    throw neverHadSql ? error(verdict(), why) : timedOut(why);
+    return neverHadSql(failure) ? error(verdict(), why) : timedOut(why);
   }
 
   /** The checks of the newest run. A restart during the wait stops the earlier ones. */

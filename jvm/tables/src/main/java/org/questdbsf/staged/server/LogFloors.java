@@ -9,9 +9,11 @@ import java.util.Objects;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableFloors;
+import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Position;
-import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.metadata.WalState;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
@@ -35,8 +37,9 @@ public final class LogFloors {
   boolean awaitApplied(StagingSql db, String table) throws SqlFailure, InterruptedException {
     for (Position log : positions(db, List.of(table)).values()) {
       if (log.applied() < log.logged()) {
-        WalProgress progress = WalProgress.await(db.sql(), db.host(), table, db.timeoutMillis());
-        if (progress != WalProgress.APPLIED) {
+        WalState reached =
+            WalWait.awaitTable(db.sql(), db.host(), table, WalGoal.endOfWal(), db.timeoutMillis());
+        if (!reached.isCaughtUp()) {
           return false;
         }
       }
