@@ -17,6 +17,7 @@ final class ReadPosition {
 
   private final boolean descending;
   private long rows;
+  private long rowsAtStart;
   private long time;
   private long rowsAtTime;
 
@@ -32,6 +33,21 @@ final class ReadPosition {
 
   long rows() {
     return rows;
+  }
+
+  /** Notes that a new query begins here. */
+  void beginQuery() {
+    rowsAtStart = rows;
+  }
+
+  /** Whether rows were handed out before the current query began. */
+  boolean isContinued() {
+    return rowsAtStart > 0;
+  }
+
+  /** Whether rows of the current query were handed out. */
+  boolean hasAdvanced() {
+    return rows > rowsAtStart;
   }
 
   long time() {

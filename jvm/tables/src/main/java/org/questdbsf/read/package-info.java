@@ -8,10 +8,11 @@
  * org.questdbsf.read.TableLayout} with {@code TableFeatures}, {@link org.questdbsf.read.RowCensus},
  * and {@link org.questdbsf.read.ReadPlan}, which makes a {@link org.questdbsf.read.Select} for each
  * range. Running one: {@link org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code
- * RunningQuery}, {@code TableVersion}, {@code ReadFloors}, {@code BatchSize} and {@code
- * ReadPosition}. {@code ScanRuns} gives the cursors of each action one {@code TableChoice}. {@link
- * org.questdbsf.read.SwapRetry} repeats a step of planning or a query that an overwrite has made
- * fail.
+ * RunningQuery} and {@code ReadPosition}. Its {@code Resumption} continues an interrupted query,
+ * its {@code SwapWatch} follows the table's name with {@code TableVersion} and {@code ReadFloors},
+ * and its {@code QuerySizing} bounds memory with {@code BatchSize}. {@code ScanRuns} gives the
+ * cursors of each action one {@code TableChoice}. {@link org.questdbsf.read.SwapRetry} repeats a
+ * step of planning or a query that an overwrite has made fail.
  *
  * <p>A read returns current and complete rows, or fails: {@link org.questdbsf.read.SourceWait}
  * waits for views, and a {@code ReadGuard} keeps each query out of a rewrite of its {@link
