@@ -80,7 +80,7 @@ def test_deep_recursion_beside_the_jvm_is_an_error_and_no_crash(server: ServerPr
             "JAVA_HOME",
         ),
         (
-            "from questdb_sf.sender import _jvm; _jvm.MIN_JAVA = 99",
+            "from questdb_sf.sender import _jvm_start; _jvm_start.MIN_JAVA = 99",
             "JAVA_MISSING",
             "99 or newer",
         ),

@@ -31,7 +31,8 @@ from questdb_sf._other_clients import DATAFRAME, OPENING, explain_absent_methods
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
 from questdb_sf.sender._drainers import DrainerEvent, DrainerListener
 from questdb_sf.sender._handler import DRAINERS, ERRORS, ErrorHandler, Handler
-from questdb_sf.sender._jvm import Jvm, check_not_stopped, jvm
+from questdb_sf.sender._jvm import Jvm, jvm
+from questdb_sf.sender._jvm_exit import check_not_stopped
 from questdb_sf.sender._keys import Keys
 from questdb_sf.sender._packer import RowPacker
 from questdb_sf.sender._rows import (

@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from questdb_sf.errors import DataError, ErrorCode
-from questdb_sf.sender._jvm import Jvm, missing
+from questdb_sf.sender._jvm import Jvm
+from questdb_sf.sender._packages import missing
 from questdb_sf.sender._rows import find_duplicate
 
 try:

@@ -23,7 +23,7 @@ import pyarrow as pa
 from questdb_sf.errors import DataError, ErrorCode
 from questdb_sf.sender import _cells, _values
 from questdb_sf.sender._ipv4 import Ipv4Texts
-from questdb_sf.sender._jvm import missing
+from questdb_sf.sender._packages import missing
 from questdb_sf.sender._rows import describe
 from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, is_null, unsupported
 
