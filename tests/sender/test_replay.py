@@ -7,6 +7,7 @@ import shlex
 import pytest
 
 from questdb_sf import cli, dead_letters, doctor, slot_commands
+from questdb_sf.dead_letters import _replay_frames
 from questdb_sf.sender import Micros, Sender
 from tests.harness.ports import free_port
 from tests.harness.sending import START
@@ -128,7 +129,7 @@ def test_no_letter_is_sent_twice_and_equal_rows_are_all_sent(server, table, tmp_
 def test_copied_frames_are_replayed_in_the_order_of_their_refusal(
     server, table, tmp_path, monkeypatch
 ):
-    monkeypatch.setattr(dead_letters, "_RUN_ROWS", 2)  # so that they take two runs
+    monkeypatch.setattr(_replay_frames, "_RUN_ROWS", 2)  # so that they take two runs
     pytest.importorskip("jpype")
     create(server, table, "n BYTE")
     server.sql(f"ALTER TABLE {table} DEDUP ENABLE UPSERT KEYS(ts)")

@@ -9,7 +9,7 @@ import pytest
 
 from questdb_sf import _platform, cli, dead_letters
 from questdb_sf._engine import commands
-from questdb_sf.dead_letters import _files, _objects, _sent, _spill
+from questdb_sf.dead_letters import _files, _letter, _objects, _sent, _spill
 from questdb_sf.errors import DataError, ErrorCode, StorageError
 
 ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
@@ -28,7 +28,7 @@ def test_an_object_is_read_like_a_file(tmp_path):
     fs = pytest.importorskip("pyarrow.fs")
     (tmp_path / "rows.jsonl").write_bytes("\r\n".join(LINES * 20_000).encode("utf-8-sig"))
     file = _objects.ObjectPath("s3", tmp_path / "rows.jsonl", fs.LocalFileSystem())
-    assert [text for _, text in dead_letters._texts(file)] == LINES * 20_000
+    assert [text for _, text in _letter.texts(file)] == LINES * 20_000
     assert b"".join(_files.chunks(file)) == (tmp_path / "rows.jsonl").read_bytes()
 
 

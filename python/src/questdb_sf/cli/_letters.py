@@ -13,7 +13,8 @@ from pathlib import Path
 from questdb_sf import dead_letters
 from questdb_sf._text.output import aligner, say, say_row
 from questdb_sf.cli._server import require_values
-from questdb_sf.dead_letters import _options
+from questdb_sf.dead_letters import _options, _replay
+from questdb_sf.dead_letters._index import indexed
 from questdb_sf.dead_letters._spill import Spool
 from questdb_sf.errors import ConfigError, ErrorCode
 
@@ -23,7 +24,7 @@ _NO_TABLE = "(no table named)"
 
 def list_letters(options: argparse.Namespace) -> int:
     """Returns 0, even if there are dead letters."""
-    with dead_letters._indexed(options.directory) as letters:
+    with indexed(options.directory) as letters:
         if options.json:
             sys.stdout.writelines(_json_array([json.dumps(one.to_json())] for one in letters))
             print()
@@ -61,7 +62,7 @@ def _json_array(elements: Iterable[Iterable[str]]) -> Iterator[str]:
 
 def show_letters(options: argparse.Namespace) -> int:
     """Prints every row of every file."""
-    with dead_letters._indexed(options.directory) as letters:
+    with indexed(options.directory) as letters:
         lines = ((letter, line) for letter in letters for line in dead_letters.show(letter))
         for letter, line in lines:
             if options.json:
@@ -90,7 +91,7 @@ def replay_letters(options: argparse.Namespace) -> int:
     with (
         closing(Spool()) as files,
         closing(Spool()) as reasons,
-        closing(dead_letters._outcomes(options.directory, options.to, flags)) as outcomes,
+        closing(_replay.outcomes(options.directory, options.to, flags)) as outcomes,
     ):
         for outcome, left in outcomes:
             before = len(reasons)
