@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * new table. The same two lookups serve the {@link ReadFloors} and the {@link ReadGuard}.
  */
 final class SwapWatch {
-  private static final Logger LOG = EscapingLogger.of(SwapWatch.class);
+  private static final Logger LOG = EscapingLogger.of(SelectCursor.class);
 
   private final Select select;
   private final CursorSettings settings;

@@ -56,7 +56,7 @@ public final class PreparedWrite {
     CommitContext context = scope.context();
     Replaced replaced = scope.request().replaced();
     try {
-      context.otherWrites().requireNoHalfFinishedWrite(context.target(), times);
+      context.otherWrites().kept().requireNoHalfFinishedWrite(context.target(), times);
       TimeRanges guarded = replaced instanceof Replaced.All ? TimeRanges.all() : times;
       context
           .lostUpdateCheck()
@@ -93,7 +93,7 @@ public final class PreparedWrite {
     CommitContext context = scope.context();
     RowSet rows = read.condition().orElseThrow();
     try {
-      context.otherWrites().requireNoHalfFinishedWrite(context.target(), rows.times());
+      context.otherWrites().kept().requireNoHalfFinishedWrite(context.target(), rows.times());
       scope.mergeReads().add(rows, earlierReadTxnByTable, isOfMatches);
     } catch (SqlFailure | InterruptedException | RuntimeException e) {
       scope.stop(e);

@@ -137,14 +137,14 @@ final class WriteScope {
     }
     ending.raise();
     if (!context.hold().isStopped()) {
-      context.otherWrites().sweepAfterSuccess(wholeTimes.get()).ifPresent(context.notes());
+      context.otherWrites().sweep().afterSuccess(wholeTimes.get()).ifPresent(context.notes());
     }
   }
 
   /** Runs within the grace period of a stop, because a later write would restore the kept rows. */
   private Ending end(Outcome result, Supplier<TimeRanges> wholeTimes) {
     if (!result.hasFailed()) {
-      context.otherWrites().giveUpKeptRows(wholeTimes.get());
+      context.otherWrites().kept().giveUpKeptRows(wholeTimes.get());
     }
     return ending(result);
   }

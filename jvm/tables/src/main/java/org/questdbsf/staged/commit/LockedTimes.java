@@ -26,7 +26,7 @@ record LockedTimes(Claim claim, RowSet rows, long oldRowCount) {
     boolean alone = removed.isFiltered() || mustRunAlone(context, times);
     Claim claim = context.lock().take(() -> Claim.toReplace(table, times.shortened(), rows, alone));
     context.otherWrites().requireNoGapIn(times, removed.wholeTimes());
-    context.otherWrites().holdBackKeptRows(removed.wholeTimes());
+    context.otherWrites().kept().holdBackKeptRows(removed.wholeTimes());
     return new LockedTimes(claim, removed, context.db().count(table, removed));
   }
 

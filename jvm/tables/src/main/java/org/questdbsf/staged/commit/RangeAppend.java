@@ -55,7 +55,7 @@ final class RangeAppend {
     Claim claim =
         lock.take(() -> Claim.toAppend(targetBefore, times, db.count(targetBefore, times), rows));
     context.otherWrites().requireNoGapIn(times, /* whole= */ TimeRanges.none());
-    context.otherWrites().requireNotRepeated(claim, targetBefore, serverTime);
+    context.otherWrites().reruns().requireNotRepeated(claim, targetBefore, serverTime);
     requireTargetAccepts(staging, rows);
 
     TableDescription widenedTarget = staging.addMissingColumnsToTarget();

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -220,5 +221,13 @@ public record StagingTables(String target, String staging) {
 
   public static String rename(String from, String to) {
     return statement("RENAME TABLE %s TO %s", from, to);
+  }
+
+  /** Lists the temporary tables of all other writes to this write's target. The set is mutable. */
+  public Set<String> listOthersTables(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    Set<String> tables = listTargetAndTemporaryTables(sql, host, target()).keySet();
+    tables.removeIf(name -> name.equalsIgnoreCase(target()) || name.startsWith(staging()));
+    return tables;
   }
 }
