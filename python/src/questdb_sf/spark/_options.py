@@ -1,4 +1,8 @@
-"""The sink's options, typed and checked before Spark sees them, from the JVM's table of options."""
+"""The sink's options, typed and checked before Spark sees them.
+
+This module converts values, and applies the rules that ``make reference`` generates from the JVM's table of options.
+To change a rule, change it there.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +23,6 @@ from questdb_sf._text.shown import excerpt
 from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.spark._fields import OptionFields
 
-_MAY_IDLE = {"sender_id", "drain_orphans", "sf_durability", "sf_sync_interval_millis"}
-_VARIABLE = "QDB_CLIENT_CONF"
-_REFERENCES = ("${env:", "${file:")
-_MAX_SECRET = 1 << 16
-_MAX_KEY = 128
 _PAIR = re.compile(r"([^=;]*)=?((?:[^;]|;;)*);?")
 _INTEGER = re.compile(r"[+-]?[0-9]{1,64}\Z")
 _SIZE = re.compile(r"([+-]?[0-9]{1,64})([kmgt])b?\Z", re.IGNORECASE)
@@ -59,10 +58,11 @@ class SinkOptions(OptionFields):
                 object.__setattr__(self, name, _typed(option, value))
         own = self.to_options()
         pasted = _connect_string_options(self.connect_string)
-        if "addr" not in own | pasted and (text := os.environ.get(_VARIABLE, "").strip()):
+        variable = tables()["syntax"]["variable"]
+        if "addr" not in own | pasted and (text := os.environ.get(variable, "").strip()):
             # The driver reads the variable itself, so that Spark never holds its secrets as options.
-            pasted = {"addr": _VARIABLE} | _connect_string_options(text) | pasted
-        _check_combinations(pasted | own, lenient=_MAY_IDLE & pasted.keys())
+            pasted = {"addr": variable} | _connect_string_options(text) | pasted
+        _check_combinations(pasted | own, pasted.keys())
 
     @classmethod
     def of(cls, options: Mapping[str, Any]) -> SinkOptions:
@@ -210,8 +210,11 @@ def _typed(option: dict[str, Any], value: Any) -> Any:
     """Converts a value to the option's type, or raises an error with the JVM's code."""
     kind, name = option["kind"], option["key"]
     text = _text(value)
-    if text == "":
-        raise _invalid(name, text, f"is empty; use {option['takes']} or remove the key")
+    if len(text) > option.get("max_length", len(text)):
+        raise _invalid(name, "", f"is longer than the limit of {option['max_length']} characters")
+    for rule in option["rejects"]:
+        if re.search(rule["pattern"], text):
+            raise ConfigError(ErrorCode.CONFIG_INVALID_VALUE, rule["message"])
     if kind == "BOOL":
         switch = {"on": True, "true": True, "off": False, "false": False}.get(text.lower())
         if switch is not None:
@@ -228,13 +231,6 @@ def _typed(option: dict[str, Any], value: Any) -> Any:
             shown = "…" if "@" in text or "=" in text else text  # may hold credentials
             raise _invalid(name, shown, f"has an empty entry at position {at}; remove it")
         return entries
-    if kind == "PATH" and "-----BEGIN " in text:
-        raise _invalid(
-            name, "", "holds a key or a certificate; save that in a file, and give its path"
-        )
-    if kind == "SECRET":
-        _check_secret(name, text)
-        return text
     if kind in ("INT", "MILLIS", "SIZE"):
         number = _number(option, text)
         return value if kind == "SIZE" and isinstance(value, str) else number
@@ -270,20 +266,12 @@ def _text(value: Any) -> str:
     return str(value)
 
 
-def _check_secret(name: str, text: str) -> None:
-    if len(text) > _MAX_SECRET:
-        raise _invalid(name, "", f"is longer than the limit of {_MAX_SECRET} characters")
-    if not text.startswith("${"):
-        return
-    known = text.startswith(_REFERENCES) and text.endswith("}")
-    if not known or not text[text.index(":") + 1 : -1].strip():
-        raise _invalid(
-            name, "", "is not a valid secret reference; use ${env:NAME} or ${file:/path}"
-        )
+def _is_reference(text: str) -> bool:
+    return text.startswith(tuple(tables()["syntax"]["references"]))
 
 
 def _is_literal_secret(name: str, text: str) -> bool:
-    return table()[name]["kind"] == "SECRET" and not text.startswith(_REFERENCES)
+    return table()[name]["kind"] == "SECRET" and not _is_reference(text)
 
 
 def _connect_string_options(text: str | None) -> dict[str, str]:
@@ -315,36 +303,38 @@ def has_literal_secret(name: str, text: str) -> bool:
     return True
 
 
-def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None:
-    """The JVM alone checks the scope of ``lenient`` options: a pasted string may have keys without effect."""
-    if given.get("connect_string", "").startswith(_REFERENCES):
+def _check_combinations(given: dict[str, str], pasted: Collection[str]) -> None:
+    """``pasted`` has the keys from a connect string. Only the JVM can tell whether some of those may be idle."""
+    if _is_reference(given.get("connect_string", "")):
         return  # only the JVM resolves the reference
     words = {name: "on" if text.lower() == "true" else text.lower() for name, text in given.items()}
     is_set = {*given, *(f"{name}={word}" for name, word in words.items())}
-    if words.get("request_durable_ack", "off") not in ("off", "false"):
-        is_set.add("commit_on")
-    if "addr" not in is_set:
-        raise _missing(f"addr must be set. {table()['addr']['doc']}")
+    for implied in tables()["implications"]:
+        if (
+            words.get(implied["when_on"], "off") not in ("off", "false")
+            and implied["key"] not in given
+        ):
+            is_set |= {implied["key"], f"{implied['key']}={implied['value']}"}
     for rule in tables()["combinations"]:
         match rule["kind"], rule["first"] in is_set, rule["second"] in is_set:
             case ("OR", False, False) | ("NEEDS", True, False):
                 raise _missing(rule["message"])
             case ("EXCLUDES", True, True):
                 raise _conflict(rule["message"])
-    _check_zone(given.get("ntz_zone", "UTC"))
+    for name, text in given.items():
+        if (problem := table()[name].get("not_a_zone")) and not _may_be_zone(text):
+            raise _invalid(name, text, problem)
     for name in given:
         needs = table()[name]["needs"]
-        if needs and name not in lenient and is_set.isdisjoint(needs.split(" or ")):
+        may_be_idle = name in pasted and "may_be_idle" in table()[name]
+        if needs and not may_be_idle and is_set.isdisjoint(needs.split(" or ")):
             raise _conflict(f"{name} has no effect without {needs}; remove it.")
 
 
-def _check_zone(zone: str) -> None:
+def _may_be_zone(zone: str) -> bool:
     names = zoneinfo.available_timezones()
     # Without a time zone database here, only the JVM can tell.
-    if names and zone not in names and not _OFFSET.match(zone):
-        raise _invalid(
-            "ntz_zone", zone, "is not a time zone; use a name such as Europe/Paris or UTC"
-        )
+    return not names or zone in names or _OFFSET.match(zone) is not None
 
 
 def _invalid(name: str, text: str, what: str) -> ConfigError:
@@ -368,10 +358,11 @@ def _refuse_unknown(names: list[str]) -> None:
 
 def unknown(name: str) -> ConfigError:
     """The error for an option that does not exist, with its equivalent or else the nearest name."""
-    if len(name) > _MAX_KEY:
+    limit = tables()["syntax"]["max_key_length"]
+    if len(name) > limit:
         return ConfigError(
             ErrorCode.CONFIG_UNKNOWN_KEY,
-            f"'{name[:60]}…' is not a known key; a key has at most {_MAX_KEY} characters.",
+            f"'{name[:60]}…' is not a known key; a key has at most {limit} characters.",
         )
     for foreign in tables()["foreign"]:
         if re.fullmatch(foreign["pattern"], re.sub("[-_.]", "", name.lower())):

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 public final class ConnectString {
   private static final Logger LOG = EscapingLogger.of(ConnectString.class);
   private static final String FORM = "use ws::addr=HOST:PORT;key=value; or wss::… for TLS";
-  private static final int MAX_KEY_LENGTH = 128;
+  public static final int MAX_KEY_LENGTH = 128;
   private static final String LAZY_CONNECT = "lazy_connect";
 
   /** Keys of other clients, accepted with a warning so that their connect strings still work. */

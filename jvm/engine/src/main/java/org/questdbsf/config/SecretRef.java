@@ -3,6 +3,7 @@ package org.questdbsf.config;
 import java.io.File;
 import java.io.IOException;
 import java.io.Serializable;
+import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
@@ -17,7 +18,10 @@ import org.questdbsf.runtime.UserText;
  */
 public record SecretRef(String key, String text) implements Serializable, Supplier<String> {
   /** The limit of a secret or connect string: characters of a text, bytes of a file. */
-  static final int MAX_LENGTH = 1 << 16;
+  public static final int MAX_LENGTH = 1 << 16;
+
+  /** How a reference begins. */
+  public static final List<String> PREFIXES = List.of("${env:", "${file:");
 
   /**
    * Reads the text of a secret.
@@ -28,7 +32,7 @@ public record SecretRef(String key, String text) implements Serializable, Suppli
   public static SecretRef parse(String key, String text) {
     checkLength(key, text);
     if (text.startsWith("${")) {
-      boolean known = text.startsWith("${env:") || text.startsWith("${file:");
+      boolean known = PREFIXES.stream().anyMatch(text::startsWith);
       if (!known || !text.endsWith("}") || argument(text).isBlank()) {
         throw ConfigRules.invalid(
             key + " is not a valid secret reference; use ${env:NAME} or ${file:/path}.");

@@ -51,9 +51,12 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   private static final Pattern URL = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]*:/.*");
 
+  /** How a key or a certificate in the PEM format begins. */
+  public static final String PEM_START = "-----BEGIN ";
+
   /** PEM, or base64 of PEM or of DER. */
   private static final Pattern KEY_TEXT =
-      Pattern.compile("-----BEGIN |^(LS0tLS1|M[CHI])[A-Za-z0-9+/=\\s]{60,}$");
+      Pattern.compile(PEM_START + "|^(LS0tLS1|M[CHI])[A-Za-z0-9+/=\\s]{60,}$");
 
   private static final String SIZE_HELP =
       "bytes or a whole number with k, m, g or t (1024-based), for example 64m";

@@ -1,6 +1,7 @@
 /**
- * Settings of a sender. Read in this order: {@link org.questdbsf.config.ConnectKey} (the table of
- * keys) with {@link org.questdbsf.config.ValueType} and {@code Setting} (a parsed value), {@link
+ * Settings of a sender. Read in this order: {@link org.questdbsf.config.ConnectKey} (the keys, each
+ * an {@link org.questdbsf.config.Option} with its {@link org.questdbsf.config.Use}s) with {@link
+ * org.questdbsf.config.ValueType} and {@code Setting} (a parsed value), {@link
  * org.questdbsf.config.ConnectString} (the grammar), {@link org.questdbsf.config.SenderConfig}
  * (checked and typed, by {@code ConfigRules}). A {@link org.questdbsf.config.ConfigPreset} supplies
  * the defaults, and each {@link org.questdbsf.config.Behavior} is a setting without a key. {@link

@@ -8,11 +8,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
+import org.questdbsf.config.Option;
 import org.questdbsf.config.ValueType;
-import org.questdbsf.spark.options.Combination;
 import org.questdbsf.spark.options.ForeignOption;
 import org.questdbsf.spark.options.ForeignOptions;
-import org.questdbsf.spark.options.ReadOption;
+import org.questdbsf.spark.options.OptionTable;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfMetric;
@@ -43,36 +43,13 @@ final class PythonTables {
 
   private static String json() {
     List<String> options = new ArrayList<>();
-    for (SfOption option : SfOption.values()) {
-      ValueType type = option.type();
-      ObjectNode words = Json.object();
-      type.accepted().forEach(word -> words.put(word, (String) type.parse(option.key(), word)));
-      List<String> aliases =
-          option.connectKey().map(key -> key.aliases()).orElse(option.spellings());
-      options.add(
-          Json.object()
-              .put("key", option.key())
-              .put("aliases", String.join(",", aliases))
-              .put("kind", type.kind().name())
-              .put("min", type.min())
-              .put("max", type.max())
-              .<ObjectNode>set("words", words)
-              .put("takes", type.describe())
-              .put("default", option.defaultValue())
-              .put("needs", String.join(" or ", option.where().settings()))
-              .put("doc", option.doc())
-              .toString());
-    }
     List<String> readOptions = new ArrayList<>();
-    for (ReadOption option : ReadOption.values()) {
-      readOptions.add(
-          Json.object()
-              .put("key", option.key())
-              .put("kind", option.type().kind().name())
-              .put("takes", option.type().describe())
-              .put("default", option.defaultValue())
-              .put("doc", option.doc())
-              .toString());
+    for (Option option : OptionTable.ofSpark()) {
+      if (option instanceof SfOption ofSink) {
+        options.add(PythonChecks.addTo(sinkRow(ofSink), ofSink).toString());
+      } else {
+        readOptions.add(readRow(option).toString());
+      }
     }
     List<String> metrics = new ArrayList<>();
     for (SfMetric metric : SfMetric.values()) {
@@ -99,20 +76,12 @@ final class PythonTables {
       String message = ConnectString.unknown(key, Set.of()).detail();
       unsupported.add(Json.object().put("key", key).put("message", message).toString());
     }
-    List<String> combinations = new ArrayList<>();
-    for (Combination rule : Combination.all()) {
-      combinations.add(
-          Json.object()
-              .put("first", rule.first())
-              .put("kind", rule.kind().name())
-              .put("second", rule.second())
-              .put("message", rule.message())
-              .toString());
-    }
     return "{\"options\": [\n"
         + String.join(",\n", options)
         + "\n],\n\"combinations\": [\n"
-        + String.join(",\n", combinations)
+        + String.join(",\n", PythonChecks.combinations())
+        + "\n],\n\"implications\": [\n"
+        + String.join(",\n", PythonChecks.implications())
         + "\n],\n\"foreign\": [\n"
         + String.join(",\n", foreign)
         + "\n],\n\"unsupported\": [\n"
@@ -123,7 +92,35 @@ final class PythonTables {
         + String.join(",\n", metrics)
         + "\n],\n\"health\": "
         + health
+        + ",\n\"syntax\": "
+        + PythonChecks.syntax()
         + "}\n";
+  }
+
+  private static ObjectNode sinkRow(SfOption option) {
+    ValueType type = option.type();
+    ObjectNode words = Json.object();
+    type.accepted().forEach(word -> words.put(word, (String) type.parse(option.key(), word)));
+    return Json.object()
+        .put("key", option.key())
+        .put("aliases", String.join(",", option.aliases()))
+        .put("kind", type.kind().name())
+        .put("min", type.min())
+        .put("max", type.max())
+        .<ObjectNode>set("words", words)
+        .put("takes", type.describe())
+        .put("default", option.defaultValue())
+        .put("needs", String.join(" or ", option.where().settings()))
+        .put("doc", option.doc());
+  }
+
+  private static ObjectNode readRow(Option option) {
+    return Json.object()
+        .put("key", option.key())
+        .put("kind", option.type().kind().name())
+        .put("takes", option.type().describe())
+        .put("default", option.defaultValue())
+        .put("doc", option.doc());
   }
 
   private static String fields() {

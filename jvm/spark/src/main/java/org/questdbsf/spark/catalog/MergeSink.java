@@ -1,6 +1,5 @@
 package org.questdbsf.spark.catalog;
 
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -11,6 +10,7 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.config.Use;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.WritePlan;
@@ -29,40 +29,6 @@ import org.questdbsf.spark.write.SfWrite;
 record MergeSink(
     WriteTarget target, SparkSession session, SfOptions ofCatalog, ReadTable read, StagedRun run)
     implements WriteTarget {
-
-  /** Options that would reshape a stored row, leave one out, or create the table. */
-  private static final List<SfOption> UNUSED =
-      List.of(
-          SfOption.SERVER_TIMESTAMP,
-          SfOption.TIMESTAMP_UNIT,
-          SfOption.TIMESTAMP_UNITS,
-          SfOption.JSON_COLUMN,
-          SfOption.JSON_SCHEMA,
-          SfOption.JSON_ROWS,
-          SfOption.JSON_FIELDS,
-          SfOption.JSON_FORMATS,
-          SfOption.JSON_NULLS,
-          SfOption.COLUMN_NAMES,
-          SfOption.SYMBOLS,
-          SfOption.COLUMN_TYPES,
-          SfOption.UNSUPPORTED,
-          SfOption.DECIMALS_DOUBLE,
-          SfOption.CREATE_TABLE,
-          SfOption.ON_MISSING_TABLE,
-          SfOption.VERSION_COLUMN,
-          SfOption.EXACTLY_ONCE,
-          SfOption.SENDER_ID,
-          SfOption.ON_SCHEMA_ERROR,
-          SfOption.ON_PARSE_ERROR,
-          SfOption.ON_SECURITY_ERROR,
-          SfOption.ON_WRITE_ERROR,
-          SfOption.ON_INTERNAL_ERROR,
-          SfOption.ON_UNKNOWN_ERROR,
-          SfOption.ON_SERVER_ERROR,
-          SfOption.ON_ROW_ERROR,
-          SfOption.DEAD_LETTER_DIR,
-          SfOption.DEAD_LETTER_DIR_IS_PERSISTENT,
-          SfOption.MAX_DEAD_LETTER_ROWS);
 
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info, WritePlan plan) {
@@ -88,10 +54,7 @@ record MergeSink(
   }
 
   private SfOptions options() {
-    SfOptions options = ofCatalog;
-    for (SfOption option : UNUSED) {
-      options = options.without(option);
-    }
+    SfOptions options = ofCatalog.only(Use.MERGE);
     if (ofCatalog.isSet(SfOption.COLUMN_TYPES) && !localColumns().isEmpty()) {
       options = options.with(SfOption.COLUMN_TYPES, localColumns());
     }

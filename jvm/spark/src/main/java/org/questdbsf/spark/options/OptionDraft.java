@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.EditDistance;
+import org.questdbsf.config.Option;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 
@@ -144,11 +144,7 @@ public final class OptionDraft {
    */
   private void respell(String key, String value) {
     List<String> known =
-        Stream.concat(
-                Stream.of(SfOption.values()).map(SfOption::key),
-                Stream.of(ReadOption.values()).map(ReadOption::key))
-            .filter(this::isKnown)
-            .toList();
+        OptionTable.ofSpark().stream().map(Option::key).filter(this::isKnown).toList();
     String nearest = EditDistance.nearest(key, known).orElse(null);
     if (nearest == null && ForeignAddress.mayProtectConnection(key)) {
       doubtConnection();

@@ -15,6 +15,9 @@ public final class OptionRules {
       "addr is not set; set it to the server, for example addr=host:9000, or put a connect string"
           + " in QDB_CLIENT_CONF before the driver starts.";
 
+  public static final String NOT_A_ZONE =
+      "is not a time zone; use a name such as Europe/Paris or UTC";
+
   private OptionRules() {}
 
   static void requireAddr(SfOptions options) {
@@ -254,9 +257,7 @@ public final class OptionRules {
     } catch (DateTimeException e) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "ntz_zone="
-              + Escaping.excerpt(zone)
-              + " is not a time zone; use a name such as Europe/Paris or UTC.",
+          "ntz_zone=%s %s.".formatted(Escaping.excerpt(zone), NOT_A_ZONE),
           e);
     }
   }

@@ -6,14 +6,17 @@ import static org.questdbsf.config.ValueType.ints;
 import static org.questdbsf.config.ValueType.of;
 import static org.questdbsf.config.ValueType.oneOf;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.questdbsf.config.Option;
+import org.questdbsf.config.Use;
 import org.questdbsf.config.ValueType;
 
-/** The options that only reads have. The name is the constant's name in lower case. */
-public enum ReadOption {
+/** Declares the options that only reads have. The name is the constant's name in lower case. */
+public enum ReadOption implements Option {
   QUERY(
       of(STRING),
       null,
@@ -86,21 +89,32 @@ public enum ReadOption {
     return Stream.of(values()).filter(option -> option.key().equalsIgnoreCase(name)).findAny();
   }
 
-  /** The name as users write it. */
+  @Override
   public String key() {
     return name().toLowerCase(Locale.ROOT);
   }
 
+  @Override
   public ValueType type() {
     return type;
   }
 
-  /** The default as users would write it; null if there is no fixed one. */
+  @Override
   public String defaultValue() {
     return defaultValue;
   }
 
-  /** A short description for users. */
+  @Override
+  public List<String> aliases() {
+    return List.of();
+  }
+
+  @Override
+  public Set<Use> uses() {
+    return Use.in(Use.READ);
+  }
+
+  @Override
   public String doc() {
     return doc;
   }

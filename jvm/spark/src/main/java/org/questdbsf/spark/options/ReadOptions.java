@@ -4,13 +4,13 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.config.Use;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.runtime.IgnoredWarnings;
 
@@ -26,36 +26,11 @@ public final class ReadOptions {
   private static final long MIN_TASK_ROWS = 500_000;
   private static final long MAX_TASK_ROWS = 4_000_000;
 
-  private static final Set<ConnectKey> CONNECTION =
-      Set.of(
-          ConnectKey.ADDR,
-          ConnectKey.TLS,
-          ConnectKey.TLS_VERIFY,
-          ConnectKey.TLS_CA,
-          ConnectKey.TLS_ROOTS,
-          ConnectKey.TLS_ROOTS_PASSWORD,
-          ConnectKey.USERNAME,
-          ConnectKey.PASSWORD,
-          ConnectKey.TOKEN,
-          ConnectKey.CLIENT_CERT,
-          ConnectKey.CLIENT_KEY,
-          ConnectKey.CLIENT_KEY_PASSWORD,
-          ConnectKey.PROXY,
-          ConnectKey.PROXY_USERNAME,
-          ConnectKey.PROXY_PASSWORD,
-          ConnectKey.CLIENT_ID,
-          ConnectKey.CONNECT_TIMEOUT,
-          ConnectKey.AUTH_TIMEOUT_MS,
-          ConnectKey.ACK_TIMEOUT_MILLIS,
-          ConnectKey.SQL_PATH,
-          ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS,
-          ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS,
-          ConnectKey.RECONNECT_MAX_DURATION_MILLIS);
-
   private final Map<ReadOption, Object> values = new EnumMap<>(ReadOption.class);
   private final SenderConfig connection;
   private final Map<String, String> given = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
   private final SfOptions shared;
+  private final boolean servesWrites;
   private final String table;
 
   private ReadOptions(Map<String, String> given) {
@@ -74,7 +49,14 @@ public final class ReadOptions {
     }
     Map<String, String> pasted = new HashMap<>();
     SfOptions options = DerivedOptions.apply(SfOptions.parse(shared, pasted), shared);
-    this.shared = options;
+    this.shared = options.only(Use.READ);
+    this.servesWrites =
+        Stream.of(
+                SfOption.TIMESTAMP,
+                SfOption.SERVER_TIMESTAMP,
+                SfOption.CREATE_TABLE,
+                SfOption.SYMBOLS)
+            .anyMatch(options::isSet);
     pasted.forEach((key, text) -> {
       ReadOption option = ReadOption.named(key).orElseThrow();
       values.putIfAbsent(option, option.type().parse(key, text));
@@ -116,7 +98,7 @@ public final class ReadOptions {
   /** The servers, TLS, credentials and time-outs among the options of a read or a write. */
   public static SenderConfig connectionOf(SfOptions options) {
     Map<ConnectKey, Setting> keys = options.connectKeys();
-    keys.keySet().retainAll(CONNECTION);
+    keys.keySet().removeIf(key -> !key.appliesTo(Use.READ));
     options
         .text(SfOption.ALLOW) // for statements
         .ifPresent(
@@ -127,7 +109,7 @@ public final class ReadOptions {
   /** Whether an option, by its lower-case name, says how to reach a server. */
   public static boolean isOfConnection(String key) {
     return key.matches("connect_string|host|port")
-        || ConnectKey.named(key).filter(CONNECTION::contains).isPresent();
+        || ConnectKey.named(key).filter(found -> found.appliesTo(Use.READ)).isPresent();
   }
 
   /** The servers, TLS, credentials and time-outs. */
@@ -159,9 +141,7 @@ public final class ReadOptions {
 
   /** Whether an option is set that describes the rows of a write. */
   public boolean servesWrites() {
-    return Stream.of(
-            SfOption.TIMESTAMP, SfOption.SERVER_TIMESTAMP, SfOption.CREATE_TABLE, SfOption.SYMBOLS)
-        .anyMatch(shared::isSet);
+    return servesWrites;
   }
 
   /** Whether the types that are recorded in the database apply. */

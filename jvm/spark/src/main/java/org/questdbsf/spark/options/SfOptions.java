@@ -13,15 +13,18 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.config.ConnectFileSecret;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
+import org.questdbsf.config.Option;
 import org.questdbsf.config.RotatingSecret;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.config.Use;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
@@ -58,16 +61,22 @@ public final class SfOptions implements Serializable {
 
   private static final List<SfOption> LOGIN_SECRETS = List.of(SfOption.PASSWORD, SfOption.TOKEN);
 
-  /** Keys of the plain sender that the sink ignores, because it has its own mechanisms. */
-  private static final Set<ConnectKey> PLAIN_SENDER_ONLY =
-      Set.of(
-          ConnectKey.INITIAL_CONNECT_RETRY,
-          ConnectKey.AUTO_FLUSH,
-          ConnectKey.AUTO_FLUSH_ROWS,
-          ConnectKey.AUTO_FLUSH_BYTES,
-          ConnectKey.AUTO_FLUSH_INTERVAL,
-          ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS,
-          ConnectKey.SF_APPEND_DEADLINE_MILLIS);
+  /**
+   * The keys for slots that a connect string may have without effect, and when they have none. As
+   * options they are rejected. So are those that no client takes without {@code sf_dir}.
+   */
+  private static final Map<SfOption, Predicate<SfOptions>> IDLE_IF =
+      Map.of(
+          SfOption.SENDER_ID,
+          all -> !all.hasDir() && !all.on(SfOption.EXACTLY_ONCE),
+          SfOption.DRAIN_ORPHANS,
+          all -> !all.hasDir() && all.is(SfOption.DRAIN_ORPHANS, "off"),
+          SfOption.SF_DURABILITY,
+          all ->
+              !all.commitOn().onDisk()
+                  && (all.hasDir() || all.is(SfOption.SF_DURABILITY, "memory")),
+          SfOption.SF_SYNC_INTERVAL_MILLIS,
+          all -> !all.commitOn().onDisk() && all.hasDir());
 
   private final EnumMap<SfOption, Setting> values = new EnumMap<>(SfOption.class);
   private final EnumMap<ConnectKey, Setting> engineOnly = new EnumMap<>(ConnectKey.class);
@@ -92,8 +101,10 @@ public final class SfOptions implements Serializable {
    */
   public static SfOptions of(Map<String, String> given) {
     SfOptions options = parse(given, null);
-    if (options.on(SfOption.REQUEST_DURABLE_ACK) && !options.isSet(SfOption.COMMIT_ON)) {
-      options.put(SfOption.COMMIT_ON, CommitOn.DURABLE.text());
+    for (Implication implied : Implication.ALL) {
+      if (options.on(implied.whenOn()) && !options.isSet(implied.option())) {
+        options.put(implied.option(), implied.value());
+      }
     }
     try (var scope = options.ignoredWarnings().open()) {
       options.dropIdleSlotKeys();
@@ -162,22 +173,19 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  /**
-   * Removes the pasted keys for slots that this write does not fill. As options they are refused.
-   * So are those that no client takes without {@code sf_dir}.
-   */
+  /** Whether a connect string may have this key although the write has no use for it. */
+  public static boolean mayBeIdle(SfOption option) {
+    return IDLE_IF.containsKey(option);
+  }
+
+  private boolean hasDir() {
+    return isSet(SfOption.SF_DIR);
+  }
+
+  /** Removes the pasted keys for slots that this write does not fill. */
   private void dropIdleSlotKeys() {
-    boolean dir = isSet(SfOption.SF_DIR);
     for (SfOption option : pasted) {
-      boolean idle =
-          switch (option) {
-            case SENDER_ID -> !dir && !on(SfOption.EXACTLY_ONCE);
-            case DRAIN_ORPHANS -> !dir && is(option, "off");
-            case SF_DURABILITY -> !commitOn().onDisk() && (dir || is(option, "memory"));
-            case SF_SYNC_INTERVAL_MILLIS -> !commitOn().onDisk() && dir;
-            default -> false;
-          };
-      if (idle) {
+      if (mayBeIdle(option) && IDLE_IF.get(option).test(this)) {
         values.remove(option);
         WarningLog.warn(
             LOG,
@@ -256,7 +264,8 @@ public final class SfOptions implements Serializable {
 
   /** The error for a lower-case key that is not accepted. Its spelling is the last resort. */
   static SfException refusal(String key, boolean ofRead) {
-    if (ConnectKey.named(key).isPresent()) {
+    Option declared = OptionTable.named(key).orElse(null);
+    if (declared instanceof ConnectKey) {
       return unknown(
           "option '" + key + "' applies only to the plain sender, not the sink; remove it.");
     }
@@ -266,7 +275,7 @@ public final class SfOptions implements Serializable {
     if (isOfSparksCatalog(key)) {
       return unknown(OptionRules.catalog().detail());
     }
-    if (ReadOption.named(key).isPresent()) {
+    if (declared instanceof ReadOption) {
       return unknown("option '%s' applies only to reads; remove it.".formatted(key));
     }
     Optional<ForeignOption> foreign = ForeignOptions.named(key);
@@ -331,7 +340,7 @@ public final class SfOptions implements Serializable {
     Optional<SfOption> option = SfOption.named(key.key());
     if (option.isPresent()) {
       merge(option.get(), value, source);
-    } else if (PLAIN_SENDER_ONLY.contains(key)) {
+    } else if (!key.appliesTo(Use.WRITE)) {
       WarningLog.warn(
           LOG,
           WarningCode.OPTION_IGNORED,
@@ -391,6 +400,28 @@ public final class SfOptions implements Serializable {
   public SfOptions without(SfOption option) {
     SfOptions copy = copy();
     copy.values.remove(option);
+    return copy;
+  }
+
+  /** Returns a copy with only the options that are declared for an operation. */
+  public SfOptions only(Use use) {
+    return keeping(option -> option.appliesTo(use));
+  }
+
+  /** Returns a copy for one of the tables that the rows name. */
+  public SfOptions forTable(String table) {
+    return without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, table);
+  }
+
+  /** Returns a copy for rows whose JSON messages are parsed already. */
+  public SfOptions withoutJson() {
+    return keeping(option -> !option.appliesTo(Use.JSON));
+  }
+
+  private SfOptions keeping(Predicate<Option> kept) {
+    SfOptions copy = copy();
+    copy.values.keySet().removeIf(kept.negate());
+    copy.engineOnly.keySet().removeIf(kept.negate());
     return copy;
   }
 

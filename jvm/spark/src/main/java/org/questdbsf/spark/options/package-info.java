@@ -1,7 +1,8 @@
 /**
  * The sink's options: their definitions, values, and rules for combinations.
  *
- * <p>Reading order: {@link org.questdbsf.spark.options.SfOption} (the table), {@link
+ * <p>Reading order: {@link org.questdbsf.spark.options.OptionTable} (all options), {@link
+ * org.questdbsf.spark.options.SfOption} (the declarations for writes), {@link
  * org.questdbsf.spark.options.SfOptions} (the values of one query), {@link
  * org.questdbsf.spark.options.OptionRules}, {@link org.questdbsf.spark.options.CommitOn}. {@link
  * org.questdbsf.spark.options.Cures} has the advice that messages share, and {@link

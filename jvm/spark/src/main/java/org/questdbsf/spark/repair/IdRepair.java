@@ -79,10 +79,6 @@ final class IdRepair {
       return;
     }
     FlatSchema flat = new FlatSchema(options, rows.schema());
-    SfOptions parsed = flat.options();
-    for (SfOption option : SfOption.values()) {
-      parsed = option.name().startsWith("JSON_") ? parsed.without(option) : parsed;
-    }
     StructField[] stored =
         Stream.of(flat.schema().fields())
             .filter(field -> !field.name().equalsIgnoreCase(tableField))
@@ -90,7 +86,7 @@ final class IdRepair {
     io.write(
         rows.sparkSession().createDataFrame(List.<Row>of(), new StructType(stored)),
         SaveMode.Append,
-        parsed);
+        flat.options().withoutJson());
   }
 
   private Column nullIds() {

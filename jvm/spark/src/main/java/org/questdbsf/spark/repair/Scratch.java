@@ -10,6 +10,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.functions;
+import org.questdbsf.config.Use;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
@@ -33,19 +34,6 @@ import org.slf4j.Logger;
  */
 final class Scratch implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Scratch.class);
-
-  /** Beside those of the connection, the options that hold for rows which are converted already. */
-  private static final Set<SfOption> FOR_COPY =
-      Set.of(
-          SfOption.TABLE,
-          SfOption.ALLOW,
-          SfOption.COMMIT_ON,
-          SfOption.MAX_CONNECTIONS,
-          SfOption.ATOMIC_MAX_BYTES,
-          SfOption.ON_ROW_ERROR,
-          SfOption.DEAD_LETTER_DIR,
-          SfOption.DEAD_LETTER_DIR_IS_PERSISTENT,
-          SfOption.MAX_DEAD_LETTER_ROWS);
 
   private final RepairIo io;
   private final SfOptions options;
@@ -132,12 +120,7 @@ final class Scratch implements AutoCloseable {
   }
 
   private SfOptions forCopy() {
-    SfOptions copy = options;
-    for (SfOption option : SfOption.values()) {
-      if (option.connectKey().isEmpty() && !FOR_COPY.contains(option)) {
-        copy = copy.without(option);
-      }
-    }
+    SfOptions copy = options.only(Use.REPAIR_COPY);
     if (table.columns().containsValue("CHAR")) { // a read shows its zero as null
       copy = copy.with(SfOption.NULLS_CHAR, "zero");
     }

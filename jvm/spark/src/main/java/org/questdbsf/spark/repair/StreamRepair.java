@@ -13,6 +13,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
+import org.questdbsf.config.Use;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
@@ -166,8 +167,7 @@ public final class StreamRepair {
       Dataset<Row> own = rows.where(folded.equalTo(table.get(0)));
       String name = table.getString(1);
       if (isTableName(name)) {
-        repair.accept(
-            batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, name), own.drop(target));
+        repair.accept(batch.forTable(name), own.drop(target));
       } else {
         io.write(own, SaveMode.Append, batch); // refuses these rows as the stream did
       }
@@ -189,18 +189,13 @@ public final class StreamRepair {
     String field = flat.options().get(SfOption.TABLE_COLUMN);
     for (String table :
         new MessageTables(batch, Sessions.zone()).in(rows, message(rows).orElseThrow())) {
-      SfOptions one = batch.without(SfOption.TABLE_COLUMN).with(SfOption.TABLE, table);
-      new IdRepair(io, batches, variation, one).namedBy(field).run(rows);
+      new IdRepair(io, batches, variation, batch.forTable(table)).namedBy(field).run(rows);
     }
   }
 
   private SfOptions forBatch(Dataset<Row> rows) {
     SfOptions batch =
-        ImpliedOptions.of(options, rows.schema(), null, false)
-            .withoutSlots()
-            .without(SfOption.EXACTLY_ONCE)
-            .without(SfOption.UPDATE_KEYS)
-            .without(SfOption.LINGER_MILLIS);
+        ImpliedOptions.of(options, rows.schema(), null, false).withoutSlots().only(Use.REPAIR);
     if (!batch.isSet(SfOption.NEW_COLUMNS)) { // a new column shows that the rows were read wrongly
       batch = batch.with(SfOption.NEW_COLUMNS, "error");
     }
