@@ -49,7 +49,7 @@ record Letter(
       return of(index, (Map<?, ?>) pair.get(0), (Map<?, ?>) pair.get(1), ignoresRecord);
     } catch (MalformedJsonException | IllegalArgumentException | DateTimeException e) {
       // Omit the parser's position: it includes the flags, so it is wrong for the user's file.
-      String fault = e.getMessage().replaceFirst(" at character \\d+$", "");
+      String fault = e instanceof MalformedJsonException json ? json.problem() : e.getMessage();
       throw invalid("the line is not a valid dead letter (" + fault + "); correct it");
     }
   }

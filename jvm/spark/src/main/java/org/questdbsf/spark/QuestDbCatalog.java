@@ -139,15 +139,13 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   }
 
   private static SfException cannotStart(SfException outage) {
-    return new SfException(
-        outage.code(),
+    return outage.restated(
         outage.detail()
             + " A stream with toTable needs the table's definition, so it cannot start in an"
             + " outage, even with commit_on=store. To start now, keep the checkpoint and the"
             + " options, replace toTable with format(\"questdb-sf\") and start(), and add the"
             + " catalog's options, table, timestamp and create_table=on. Columns of decimals or"
-            + " nanoseconds may need an option too; see `questdb-sf manual catalog`.",
-        outage.getCause());
+            + " nanoseconds may need an option too; see `questdb-sf manual catalog`.");
   }
 
   @Override

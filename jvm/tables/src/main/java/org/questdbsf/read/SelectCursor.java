@@ -185,8 +185,7 @@ public final class SelectCursor implements AutoCloseable {
     } catch (SfException e) {
       String source = select.table() == null ? "the query" : "table '" + select.table() + "'";
       String server = host == null ? "" : " from " + host;
-      throw new SfException(
-          e.code(), "cannot read " + source + server + ": " + e.detail(), e.getCause());
+      throw e.restated("cannot read " + source + server + ": " + e.detail());
     } finally {
       if (failed) {
         close();

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.ConnectSettings;
@@ -36,9 +37,6 @@ import org.questdbsf.staged.request.StagedRequest;
  * Blocking, and interruptible within the limits of {@code InterruptHold}; one thread at a time.
  */
 public final class StagedWrite {
-  /** The reason in the error of {@link #cancelled}. */
-  public static final String CANCELLED = "the statement was cancelled";
-
   /** How long a change may go on after a stop. */
   public static final long GRACE_MILLIS = 20_000;
 
@@ -125,8 +123,7 @@ public final class StagedWrite {
     if (scope == null || !scope.hasStaging() || !error.detail().contains(stagingName())) {
       return error;
     }
-    String detail = error.detail().replace(stagingName(), table());
-    return new SfException(error.code(), detail, error.getCause());
+    return error.restated(error.detail().replace(stagingName(), table()));
   }
 
   /**
@@ -153,8 +150,8 @@ public final class StagedWrite {
 
   /** The error for a write that {@link #stop} has ended with an InterruptedException. */
   public SfException cancelled() {
-    Obstacle stop = Obstacle.of(ErrorCode.CONNECT_FAILED, CANCELLED);
-    return Ending.before(stop, request, hosts.get(0));
+    Obstacle stop = Obstacle.of(ErrorCode.CONNECT_FAILED, "the statement was cancelled");
+    return Ending.before(stop, request, hosts.get(0)).with(Reason.CANCELLED);
   }
 
   /**

@@ -27,8 +27,21 @@ public final class JsonReader {
   public static final class MalformedJsonException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    MalformedJsonException(String message) {
-      super(message);
+    private final String problem;
+
+    MalformedJsonException(String problem) {
+      super(problem);
+      this.problem = problem;
+    }
+
+    MalformedJsonException(String problem, long position) {
+      super(problem + " at character " + position);
+      this.problem = problem;
+    }
+
+    /** The message without the position. */
+    public String problem() {
+      return problem;
     }
   }
 
@@ -165,7 +178,6 @@ public final class JsonReader {
   }
 
   private MalformedJsonException malformed(String what) {
-    return new MalformedJsonException(
-        what + " at character " + in.currentLocation().getCharOffset());
+    return new MalformedJsonException(what, in.currentLocation().getCharOffset());
   }
 }

@@ -21,6 +21,7 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
@@ -227,6 +228,11 @@ public final class CatalogTable
   @Override
   public RuntimeException unsupported(String message) {
     return SinkException.of(OptionRules.unsupported(message));
+  }
+
+  @Override
+  public RuntimeException unsupported(String message, AdvisedSettings advised) {
+    return SinkException.of(OptionRules.unsupported(message).with(advised));
   }
 
   @Override

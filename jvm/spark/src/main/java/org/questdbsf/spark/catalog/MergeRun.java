@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.CharType;
 import org.apache.spark.sql.types.StructField;
-import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
@@ -108,10 +108,7 @@ final class MergeRun implements Runnable {
     return Stream.iterate(error, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
         .map(one -> one instanceof SinkException ofSink ? ofSink.error() : one)
-        .anyMatch(one ->
-            one instanceof SfException known
-                && known.code() == ErrorCode.LIMIT_EXCEEDED
-                && known.detail().contains(SfOption.ATOMIC_MAX_BYTES.key()));
+        .anyMatch(one -> one instanceof SfException known && known.has(Reason.OVER_ATOMIC_LIMIT));
   }
 
   private void merge() throws InterruptedException {

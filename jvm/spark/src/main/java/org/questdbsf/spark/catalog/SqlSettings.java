@@ -2,16 +2,13 @@ package org.questdbsf.spark.catalog;
 
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
@@ -19,15 +16,11 @@ import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.options.SfOption;
 
 /**
- * Adds the {@code SET} statement to an error that advises one of the {@link SessionChoices}, since
- * a statement in SQL takes no options. As a write, it covers the errors of its start and commit.
+ * Adds the {@code SET} statement to an error with {@link AdvisedSettings}, which must be among the
+ * {@link SessionChoices}, since a statement in SQL takes no options. As a write, it covers the
+ * errors of its start and commit.
  */
 public final class SqlSettings implements BatchWrite {
-  private static final String ONE =
-      "(%s)=(?:'([^']*)'|([\\w/]+))".formatted(String.join("|", SessionChoices.KEYS));
-  private static final Pattern SETTING = Pattern.compile(ONE);
-  private static final Pattern ADVICE = Pattern.compile("[Ss]et %1$s( and %1$s)*".formatted(ONE));
-
   /** A new entry must not replace those that the catalog has. */
   private static final Set<String> LISTS =
       Set.of(SfOption.ALLOW.key(), SfOption.COLUMN_TYPES.key());
@@ -60,20 +53,22 @@ public final class SqlSettings implements BatchWrite {
       return thrown;
     }
     SfException error = ofSink.error();
-    Matcher advice = ADVICE.matcher(error.detail());
+    AdvisedSettings advised = AdvisedSettings.in(error).orElse(null);
+    // Users copy all that follows these words, so nothing may come after such a statement.
     boolean endsInStatement = error.detail().contains(" run: ");
-    if (endsInStatement || !advice.find()) {
+    if (advised == null || endsInStatement) {
       return thrown;
     }
-    Stream<MatchResult> settings = SETTING.matcher(advice.group()).results();
     String statements =
-        settings.map(one -> statement(catalog, one)).collect(Collectors.joining("; "));
-    // An error that CREATE TABLE AS can also get has a statement without the catalog's name.
-    String problem = error.detail().replaceFirst(" In SQL, first run SET .*", "");
+        advised.values().entrySet().stream()
+            .map(one -> statement(catalog, one.getKey(), one.getValue()))
+            .collect(Collectors.joining("; "));
+    int generic = error.detail().lastIndexOf(advised.genericSql());
+    String problem = generic < 0 ? error.detail() : error.detail().substring(0, generic);
     String text =
         "%s In SQL, such an option applies to all tables until you RESET it, and is set with: %s"
             .formatted(problem, statements);
-    SfException longer = new SfException(error.code(), text, error.getCause());
+    SfException longer = error.restated(text);
     longer.setStackTrace(error.getStackTrace());
     return longer.detail().endsWith(statements) ? SinkException.of(longer) : thrown; // or cut
   }
@@ -82,10 +77,9 @@ public final class SqlSettings implements BatchWrite {
     return PlanLookup.isInsertInSql() || PlanLookup.isSql() == Answer.YES;
   }
 
-  private static String statement(String catalog, MatchResult setting) {
-    String key = "spark.sql.catalog.%s.%s".formatted(catalog, setting.group(1));
-    String value = setting.group(2) == null ? setting.group(3) : setting.group(2);
-    String old = LISTS.contains(setting.group(1)) ? SparkSession.active().conf().get(key, "") : "";
+  private static String statement(String catalog, String option, String value) {
+    String key = "spark.sql.catalog.%s.%s".formatted(catalog, option);
+    String old = LISTS.contains(option) ? SparkSession.active().conf().get(key, "") : "";
     return "SET %s=%s".formatted(key, old.isBlank() ? value : old + "," + value);
   }
 

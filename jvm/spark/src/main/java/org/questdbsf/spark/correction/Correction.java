@@ -175,6 +175,6 @@ public final class Correction {
     if (text.equals(refusal.detail())) {
       return refusal;
     }
-    return new SfException(refusal.code(), text, refusal.getCause());
+    return refusal.restated(text);
   }
 }

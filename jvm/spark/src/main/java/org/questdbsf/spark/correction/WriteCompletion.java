@@ -15,6 +15,7 @@ import org.questdbsf.admission.TableSpec;
 import org.questdbsf.check.ServerProbe;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
@@ -29,7 +30,6 @@ import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.plan.OwnTimestamps;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 
@@ -300,7 +300,7 @@ final class WriteCompletion {
     if (times.size() == 1) {
       add(SfOption.TIMESTAMP, times.get(0), "to use this column as the designated timestamp");
     } else if (!times.isEmpty()) {
-      if (!refusal.detail().contains(OwnTimestamps.CHOOSE_ONE)) {
+      if (!refusal.has(Reason.SEVERAL_TIMESTAMPS)) {
         draft.note("set timestamp to the designated timestamp column, one of " + times + ".");
       }
       draft.ask("timestamp", times.get(0));

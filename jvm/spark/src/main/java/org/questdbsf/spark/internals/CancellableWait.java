@@ -9,8 +9,8 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
-import org.questdbsf.staged.StagedWrite;
 
 /**
  * Lets Spark cancel a step of a statement that asks QuestDB on the driver. Otherwise the statement
@@ -98,7 +98,8 @@ public final class CancellableWait {
   private void endOrFail() {
     if (end()) {
       throw new SfException(
-          ErrorCode.CONNECT_FAILED, StagedWrite.CANCELLED + " while it waited for QuestDB.");
+              ErrorCode.CONNECT_FAILED, "the statement was cancelled while it waited for QuestDB.")
+          .with(Reason.CANCELLED);
     }
   }
 

@@ -8,6 +8,8 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.IntegralType;
 import org.apache.spark.sql.types.StructField;
+import org.questdbsf.error.AdvisedSettings;
+import org.questdbsf.error.ErrorCode;
 
 /**
  * Words why a {@link RowChange} cannot run. Programs catch these errors and fall back to an append,
@@ -21,9 +23,12 @@ public record MergeRejections(String statement, WriteTarget table) {
 
   /** Takes a reason without its full stop, and whole sentences of advice. */
   public RuntimeException of(String why, String advice) {
-    return table.unsupported(
-        "Cannot run %s on %s: %s. The table is unchanged. %s"
-            .formatted(statement, table.name(), why, advice));
+    return table.unsupported(message(why, advice));
+  }
+
+  private String message(String why, String advice) {
+    return "Cannot run %s on %s: %s. The table is unchanged. %s"
+        .formatted(statement, table.name(), why, advice);
   }
 
   RuntimeException noKeys() {
@@ -113,12 +118,14 @@ public record MergeRejections(String statement, WriteTarget table) {
   }
 
   RuntimeException repeatedTime(ZoneId zone) {
-    return of(
-        ("a clock change in %s repeats the local time of a row's designated timestamp, so the row"
-                + " could replace that of the other occurrence")
-            .formatted(zone),
-        "Give the source timestamps with their offset. To use the first occurrence for both, set"
-            + " allow=AMBIGUOUS_LOCAL_TIME.");
+    String message =
+        message(
+            ("a clock change in %s repeats the local time of a row's designated timestamp, so the"
+                 + " row could replace that of the other occurrence")
+                .formatted(zone),
+            "Give the source timestamps with their offset. To use the first occurrence for both,"
+                + " set allow=AMBIGUOUS_LOCAL_TIME.");
+    return table.unsupported(message, AdvisedSettings.allow(ErrorCode.AMBIGUOUS_LOCAL_TIME));
   }
 
   RuntimeException inexact(String column, DataType own) {

@@ -15,6 +15,7 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StringType;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
@@ -125,6 +126,7 @@ final class NanosAsTimes {
                     + " uses it as a time. Set nanos=timestamp on the read or the catalog, or"
                     + " replace the column with timestamp_micros(`%1$s` div 1000).")
                 .formatted(column));
+    error.with(AdvisedSettings.of("nanos", "timestamp"));
     for (LogicalPlan node : Trees.nodes(plan)) {
       if (node instanceof DataSourceV2Relation relation
           && relation.table() instanceof QuestDbRead.OfTable table) {

@@ -8,6 +8,7 @@ import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.AdvisedSettings;
 
 /** A table of the connector, whose writes need to know their plans. */
 public interface WriteTarget extends SupportsWrite {
@@ -56,6 +57,11 @@ public interface WriteTarget extends SupportsWrite {
 
   /** The error that refuses a statement on this table. */
   RuntimeException unsupported(String message);
+
+  /** For a message that advises an option. Only a catalog can add how SQL sets that. */
+  default RuntimeException unsupported(String message, AdvisedSettings advised) {
+    return unsupported(message);
+  }
 
   /** Stands for a table in the plan of one write, and gives that write its record. */
   record PlannedTable(WriteTarget table, WritePlan plan) implements SupportsWrite {

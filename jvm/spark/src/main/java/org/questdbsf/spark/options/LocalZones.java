@@ -3,6 +3,7 @@ package org.questdbsf.spark.options;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Collection;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.qwp.Names;
@@ -74,6 +75,13 @@ public record LocalZones(SfOptions options, ZoneId session) {
             + " MERGE and UPDATE have used, %sconvert the values with CAST(... AS TIMESTAMP). With"
             + " the other zone, rows are stored beside the ones that they should replace.")
         .formatted(inUtc, session, isDate ? "" : "set ntz_zone=%s, or ".formatted(session));
+  }
+
+  /** The first fix of {@link #fix}. */
+  public static AdvisedSettings inUtc(String column, boolean isDate) {
+    return isDate
+        ? AdvisedSettings.of(SfOption.COLUMN_TYPES.key(), column + " DATE")
+        : AdvisedSettings.of(SfOption.NTZ_ZONE.key(), "UTC");
   }
 
   /** Whether a table with these deduplication keys rejects a local time that occurs twice. */

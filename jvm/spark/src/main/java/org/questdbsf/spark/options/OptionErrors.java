@@ -3,6 +3,7 @@ package org.questdbsf.spark.options;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.SfException;
 
 /** Collects independent refusals, so that one error names everything that has to change. */
@@ -45,6 +46,12 @@ public final class OptionErrors {
             .map(SfException::detail)
             .collect(Collectors.joining(" Also, "));
     String more = all.size() > MAX_SHOWN ? " And " + (all.size() - MAX_SHOWN) + " more." : "";
-    throw new SfException(first.code(), shown + more + advice);
+    SfException joined = new SfException(first.code(), shown + more + advice);
+    for (SfException one : all.subList(0, Math.min(all.size(), MAX_SHOWN))) {
+      AdvisedSettings.in(one)
+          .ifPresent(joined::with); // it may follow from a code that is lost here
+      joined.withFactsOf(one);
+    }
+    throw joined;
   }
 }

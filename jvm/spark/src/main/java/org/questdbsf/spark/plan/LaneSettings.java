@@ -16,6 +16,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.Names;
@@ -89,9 +90,10 @@ public record LaneSettings(
     public void checkSize(long bytes) {
       if (bytes > maxBytes) {
         throw new SfException(
-            ErrorCode.LIMIT_EXCEEDED,
-            "the rows have more than atomic_max_bytes=%s bytes, so the table is unchanged. Write fewer at once, or raise the limit if the server has the memory."
-                .formatted(maxBytes));
+                ErrorCode.LIMIT_EXCEEDED,
+                "the rows have more than atomic_max_bytes=%s bytes, so the table is unchanged. Write fewer at once, or raise the limit if the server has the memory."
+                    .formatted(maxBytes))
+            .with(Reason.OVER_ATOMIC_LIMIT);
       }
     }
   }
@@ -271,7 +273,7 @@ public record LaneSettings(
     if (staged == null) {
       return error;
     }
-    SfException renamed = new SfException(error.code(), forUser(error.detail()));
+    SfException renamed = new SfException(error.code(), forUser(error.detail())).withFactsOf(error);
     renamed.setStackTrace(error.getStackTrace());
     return renamed;
   }

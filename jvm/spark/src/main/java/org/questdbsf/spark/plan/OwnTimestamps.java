@@ -3,6 +3,8 @@ package org.questdbsf.spark.plan;
 import java.util.List;
 import java.util.Optional;
 import javax.annotation.Nullable;
+import org.questdbsf.error.AdvisedSettings;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
@@ -18,9 +20,6 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
  * @param table null if it is new, or if the rows name their tables
  */
 public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDescription table) {
-  /** The advice for rows with several timestamps. */
-  public static final String CHOOSE_ONE = "Set timestamp to one of them";
-
   /** Whether the rows get the server's time, although no option and no hidden column says so. */
   public boolean fallBackToServer() {
     Optional<String> designated = table == null ? Optional.empty() : table.designated();
@@ -52,17 +51,21 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
     }
     String designated = table == null ? null : table.designated().orElse(null);
     String fix;
+    boolean mustChoose = false;
     if (designated != null && own.stream().allMatch(this::isInTable)) {
       // The option would move the values to the designated timestamp, and leave their column null.
       fix = "Add a column '%s' with each row's timestamp".formatted(designated);
     } else {
-      fix = own.size() == 1 ? "Set timestamp=" + own.get(0).name() : CHOOSE_ONE;
+      mustChoose = own.size() > 1;
+      fix = mustChoose ? "Set timestamp to one of them" : "Set timestamp=" + own.get(0).name();
       fix += designated == null ? "" : ", or rename that column to '" + designated + "'";
     }
-    return Optional.of(
+    SfException error =
         OptionRules.missing(
             ("the designated timestamp of %s would get the server's time, although the rows have"
                     + " timestamps in %s. %s. To store the server's time, set server_timestamp=on.")
-                .formatted(options.target(), own.stream().map(ColumnPlan::name).toList(), fix)));
+                .formatted(options.target(), own.stream().map(ColumnPlan::name).toList(), fix));
+    error.with(AdvisedSettings.of(SfOption.SERVER_TIMESTAMP.key(), "on"));
+    return Optional.of(mustChoose ? error.with(Reason.SEVERAL_TIMESTAMPS) : error);
   }
 }

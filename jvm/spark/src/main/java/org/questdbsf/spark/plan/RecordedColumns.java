@@ -126,9 +126,10 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
         String problem = zones.problem(name, isDate);
         return Optional.of(
             new SfException(
-                ErrorCode.CONFIG_MISSING,
-                "table '%s': %s. %s"
-                    .formatted(table.name(), problem, zones.fix(column.name(), isDate))));
+                    ErrorCode.CONFIG_MISSING,
+                    "table '%s': %s. %s"
+                        .formatted(table.name(), problem, zones.fix(column.name(), isDate)))
+                .with(LocalZones.inUtc(column.name(), isDate)));
       }
     }
     return Optional.empty();

@@ -1,9 +1,12 @@
 package org.questdbsf.spark.plan;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.questdbsf.admission.OmittedColumns;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
@@ -30,18 +33,20 @@ public final class ZeroFills {
     if (missing.isEmpty()) {
       return Optional.empty();
     }
+    Map<String, String> zeros = new LinkedHashMap<>();
+    missing
+        .names()
+        .forEach(name -> zeros.put(option(missing.zeroFilledType(name).orElseThrow()), "zero"));
     String settings =
-        missing.names().stream()
-            .map(name -> setting(missing.zeroFilledType(name).orElseThrow()))
-            .distinct()
-            .collect(Collectors.joining(" and "));
+        zeros.keySet().stream().map(key -> key + "=zero").collect(Collectors.joining(" and "));
     return Optional.of(
         new SfException(
-            ErrorCode.TABLE_MISMATCH,
-            ("the rows lack the %s, which cannot hold a null, so they would get false or 0 there."
-                    + " If a missing value means that, set %s. Otherwise write these columns"
-                    + " too%s.")
-                .formatted(missing, settings, missing.whereToAdd())));
+                ErrorCode.TABLE_MISMATCH,
+                ("the rows lack the %s, which cannot hold a null, so they would get false or 0"
+                     + " there. If a missing value means that, set %s. Otherwise write these"
+                     + " columns too%s.")
+                    .formatted(missing, settings, missing.whereToAdd()))
+            .with(AdvisedSettings.of(zeros)));
   }
 
   /** TABLE_MISMATCH if the rows add a column in which any stored row would get false or 0. */
@@ -75,22 +80,23 @@ public final class ZeroFills {
       String table, String column, QwpType type, String howToDeclare, String whereToSet) {
     boolean isBoolean = type == QwpType.BOOLEAN;
     return new SfException(
-        ErrorCode.TABLE_MISMATCH,
-        ("the new column '%s' is a %s, which cannot hold a null, so the rows that table '%s'"
-                + " already has would get %4$s there. To keep nulls, %5$s %6$s. If a missing value"
-                + " means %4$s, set %7$s%8$s.")
-            .formatted(
-                column,
-                type.name(),
-                table,
-                isBoolean ? "false" : "0",
-                howToDeclare,
-                isBoolean ? "STRING" : "INT",
-                setting(type),
-                whereToSet));
+            ErrorCode.TABLE_MISMATCH,
+            ("the new column '%s' is a %s, which cannot hold a null, so the rows that table '%s'"
+                 + " already has would get %4$s there. To keep nulls, %5$s %6$s. If a missing value"
+                 + " means %4$s, set %7$s%8$s.")
+                .formatted(
+                    column,
+                    type.name(),
+                    table,
+                    isBoolean ? "false" : "0",
+                    howToDeclare,
+                    isBoolean ? "STRING" : "INT",
+                    option(type) + "=zero",
+                    whereToSet))
+        .with(AdvisedSettings.of(option(type), "zero"));
   }
 
-  private static String setting(QwpType type) {
-    return SenderSettings.NULLS.get(type).key() + "=zero";
+  private static String option(QwpType type) {
+    return SenderSettings.NULLS.get(type).key();
   }
 }

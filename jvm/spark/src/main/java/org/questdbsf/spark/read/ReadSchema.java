@@ -17,6 +17,7 @@ import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ColumnType;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -330,11 +331,14 @@ final class ReadSchema {
   void requireCollation(ReadColumn column) {
     if (uncollated.containsKey(column.name())) {
       throw new SfException(
-          ErrorCode.TYPE_UNSUPPORTED,
-          ("column '%s' of the %s is a %s, but this Spark has no collations. Use Spark 4, or, to"
-                  + " compare its strings byte by byte, set column_types='%1$s %4$s'.")
-              .formatted(
-                  column.name(), source, uncollated.get(column.name()), column.serverType()));
+              ErrorCode.TYPE_UNSUPPORTED,
+              ("column '%s' of the %s is a %s, but this Spark has no collations. Use Spark 4, or,"
+                   + " to compare its strings byte by byte, set column_types='%1$s %4$s'.")
+                  .formatted(
+                      column.name(), source, uncollated.get(column.name()), column.serverType()))
+          .with(
+              AdvisedSettings.of(
+                  SfOption.COLUMN_TYPES.key(), column.name() + " " + column.serverType()));
     }
   }
 

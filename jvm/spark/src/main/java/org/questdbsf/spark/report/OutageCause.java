@@ -3,11 +3,11 @@ package org.questdbsf.spark.report;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.StagedWrite;
 
 /** Tells whether the failure of a write is due to an outage. Its error code alone does not. */
 public final class OutageCause {
@@ -43,8 +43,7 @@ public final class OutageCause {
   }
 
   private static boolean isStop(SfException error) {
-    return error.getCause() instanceof InterruptedException
-        || error.detail().contains(StagedWrite.CANCELLED);
+    return error.getCause() instanceof InterruptedException || error.has(Reason.CANCELLED);
   }
 
   private static boolean isOfSettings(Throwable cause) {

@@ -199,10 +199,7 @@ final class ExactCommit {
       throw interrupted(e);
     } catch (SfException e) {
       String cure = e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED ? settings.outageCure() : "";
-      throw new SfException(
-          e.code(),
-          e.detail().replaceFirst("[^.]$", "$0.") + rows.failedRows() + cure,
-          e.getCause());
+      throw e.restated(e.detail().replaceFirst("[^.]$", "$0.") + rows.failedRows() + cure);
     } finally {
       endJobQuietly();
       registry.receive(rows.report());

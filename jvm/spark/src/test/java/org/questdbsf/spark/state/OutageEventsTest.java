@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.Endpoint;
@@ -26,7 +27,6 @@ import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.status.SenderState.Kind;
 
@@ -147,7 +147,7 @@ class OutageEventsTest {
         new ConnectFailure(
             ConnectFailure.Kind.WRONG_PORT, new Endpoint("db", 8812), 0, "wrong port", null);
     failAtStart("interrupted", new InterruptedException());
-    failAtStart(StagedWrite.CANCELLED, null);
+    failAtStart(new SfException(ErrorCode.CONNECT_FAILED, "stopped").with(Reason.CANCELLED));
     failAtStart("wrong port", wrongPort);
     assertEquals(List.of(), errors());
     failAtStart("no staging table could be created", null);
@@ -155,7 +155,10 @@ class OutageEventsTest {
   }
 
   private void failAtStart(String message, Throwable cause) {
-    var error = new SfException(ErrorCode.CONNECT_FAILED, message, cause);
+    failAtStart(new SfException(ErrorCode.CONNECT_FAILED, message, cause));
+  }
+
+  private void failAtStart(SfException error) {
     var failure = WriteFailure.ofStaged(error.getMessage(), error, TargetState.UNCHANGED);
     var spec = WriteSpec.of("q", WriteSpec.Kind.BATCH, Planned.batch("q"), WriteSpec.Lanes.NONE);
     driver.post(state -> state.unregistered().ended(spec, failure));

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.Sql;
@@ -247,7 +248,7 @@ final class Survivors {
     db.requireApplied(table.name());
     TableDescription now = db.require(table.name());
     if (!now.identity().equals(expected.identity()) || !now.isDefinedAs(expected)) {
-      throw Obstacle.conflict(TargetTable.ALTERED);
+      throw Obstacle.conflict(TargetTable.ALTERED).with(Reason.TABLE_ALTERED);
     }
     if (wasWritten
         && (db.count(table, partitions) != rowsInPartitions

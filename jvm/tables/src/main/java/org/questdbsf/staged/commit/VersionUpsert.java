@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.error.Reason;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
@@ -117,7 +118,7 @@ public final class VersionUpsert {
         lock(lock, target, times);
         return target.table();
       } catch (Obstacle e) {
-        if (!TargetTable.ALTERED.equals(e.detail())) {
+        if (!e.has(Reason.TABLE_ALTERED)) {
           throw e;
         }
         TargetTable now = TargetTable.existing(db, target.name());

@@ -139,7 +139,11 @@ public record Ending(
   private StagedFailure error() {
     Throwable cause = outcome.failure() instanceof Obstacle ? null : outcome.failure();
     boolean isRejection = outcome.state() == TargetState.UNCHANGED && ownAdvice().isPresent();
-    return new StagedFailure(code(), message(), cause, outcome.state(), advice(), isRejection);
+    var error = new StagedFailure(code(), message(), cause, outcome.state(), advice(), isRejection);
+    if (outcome.failure() instanceof Obstacle obstacle && !lostLock) {
+      error.withFactsOf(obstacle);
+    }
+    return error;
   }
 
   private ErrorCode code() {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -296,9 +297,10 @@ public final class RewriteWatch {
   /** The error of a read that would miss rows, for these sentences about the cause and its fix. */
   public static SfException incomplete(String cause) {
     return new SfException(
-        ErrorCode.TABLE_SUSPENDED,
-        "the result would be incomplete or outdated. To accept that, set wait_for_wal=off. "
-            + cause);
+            ErrorCode.TABLE_SUSPENDED,
+            "the result would be incomplete or outdated. To accept that, set wait_for_wal=off. "
+                + cause)
+        .with(AdvisedSettings.of("wait_for_wal", "off"));
   }
 
   /** The error of a query that {@link #mayHaveMissedRows}, and is not repeated. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
@@ -165,12 +166,13 @@ final class RefreshRules {
     }
     if (needsChoice && !allowed.lifts(VIEW_LEFT_STALE)) {
       throw Allowed.rejection(
-          VIEW_HISTORY_LOST,
-          ("cannot change table '%s'. Materialized view '%s' can follow this statement only by a"
-                  + " full refresh, which would erase its history: %s. To keep the view's rows, and"
-                  + " leave it stale or stopped, set allow=%s.")
-              .formatted(table, view.name(), loss.get(), VIEW_LEFT_STALE),
-          "To erase the history");
+              VIEW_HISTORY_LOST,
+              ("cannot change table '%s'. Materialized view '%s' can follow this statement only by"
+                   + " a full refresh, which would erase its history: %s. To keep the view's rows,"
+                   + " and leave it stale or stopped, set allow=%s.")
+                  .formatted(table, view.name(), loss.get(), VIEW_LEFT_STALE),
+              "To erase the history")
+          .with(AdvisedSettings.allow(VIEW_LEFT_STALE));
     }
     boolean rangeErases =
         needsChoice

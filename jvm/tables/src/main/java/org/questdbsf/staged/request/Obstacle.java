@@ -40,7 +40,9 @@ public final class Obstacle extends SfException {
    * @param advice whole sentences, which claim nothing about the table's rows either
    */
   public Obstacle advising(String advice) {
-    return new Obstacle(code(), detail(), isConflict, advice);
+    Obstacle advised = new Obstacle(code(), detail(), isConflict, advice);
+    advised.withFactsOf(this);
+    return advised;
   }
 
   /** What to do; empty if it is enough to run the write again. */

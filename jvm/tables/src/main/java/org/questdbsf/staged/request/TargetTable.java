@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Reason;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
@@ -119,7 +120,7 @@ public final class TargetTable {
     boolean altered =
         db.repeatIfServerCrashed(Sql.identifier(name), () -> isAltered(db.find(name).orElse(null)));
     if (altered) {
-      throw Obstacle.conflict(ALTERED);
+      throw Obstacle.conflict(ALTERED).with(Reason.TABLE_ALTERED);
     }
   }
 

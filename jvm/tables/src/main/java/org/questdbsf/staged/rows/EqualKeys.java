@@ -3,7 +3,9 @@ package org.questdbsf.staged.rows;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
@@ -96,7 +98,10 @@ public record EqualKeys(String version, boolean keepsIdentical) {
         .formatted(version == null ? versions : winners);
   }
 
-  private Obstacle rejection(TableDescription table, String rows) {
+  private SfException rejection(TableDescription table, String rows) {
+    String inSql =
+        " In SQL, first run SET spark.sql.catalog.NAME.allow=%s, with your catalog's name."
+            .formatted(ErrorCode.ROWS_MERGED);
     return Obstacle.of(
             ErrorCode.ROWS_MERGED,
             "%s have the same deduplication keys %s%s, and the table would keep only one of them"
@@ -105,9 +110,9 @@ public record EqualKeys(String version, boolean keepsIdentical) {
                     table.dedupKeys(),
                     version == null ? "" : " and the same '%s'".formatted(version)))
         .advising(
-            ("%s To keep the last row that a task sends, set allow=%s. In SQL, first run"
-                    + " SET spark.sql.catalog.NAME.allow=%2$s, with your catalog's name.")
-                .formatted(advice(table), ErrorCode.ROWS_MERGED));
+            "%s To keep the last row that a task sends, set allow=%s.%s"
+                .formatted(advice(table), ErrorCode.ROWS_MERGED, inSql))
+        .with(new AdvisedSettings(AdvisedSettings.allow(ErrorCode.ROWS_MERGED).values(), inSql));
   }
 
   private String advice(TableDescription table) {
