@@ -121,7 +121,7 @@ public record MergeRejections(String statement, WriteTarget table) {
     String message =
         message(
             ("a clock change in %s repeats the local time of a row's designated timestamp, so the"
-                 + " row could replace that of the other occurrence")
+                    + " row could replace that of the other occurrence")
                 .formatted(zone),
             "Give the source timestamps with their offset. To use the first occurrence for both,"
                 + " set allow=AMBIGUOUS_LOCAL_TIME.");

@@ -43,8 +43,8 @@ public final class ZeroFills {
         new SfException(
                 ErrorCode.TABLE_MISMATCH,
                 ("the rows lack the %s, which cannot hold a null, so they would get false or 0"
-                     + " there. If a missing value means that, set %s. Otherwise write these"
-                     + " columns too%s.")
+                        + " there. If a missing value means that, set %s. Otherwise write these"
+                        + " columns too%s.")
                     .formatted(missing, settings, missing.whereToAdd()))
             .with(AdvisedSettings.of(zeros)));
   }

@@ -333,7 +333,7 @@ final class ReadSchema {
       throw new SfException(
               ErrorCode.TYPE_UNSUPPORTED,
               ("column '%s' of the %s is a %s, but this Spark has no collations. Use Spark 4, or,"
-                   + " to compare its strings byte by byte, set column_types='%1$s %4$s'.")
+                      + " to compare its strings byte by byte, set column_types='%1$s %4$s'.")
                   .formatted(
                       column.name(), source, uncollated.get(column.name()), column.serverType()))
           .with(
