@@ -12,10 +12,10 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.options.Combination;
+import org.questdbsf.spark.options.IdleSlotKeys;
 import org.questdbsf.spark.options.Implication;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.Json;
 
 /**
@@ -39,7 +39,7 @@ final class PythonChecks {
     if (option == SfOption.NTZ_ZONE) {
       row.put("not_a_zone", OptionRules.NOT_A_ZONE);
     }
-    if (SfOptions.mayBeIdle(option)) {
+    if (IdleSlotKeys.mayBeIdle(option)) {
       row.put("may_be_idle", true);
     }
     return row;

@@ -61,23 +61,6 @@ public final class SfOptions implements Serializable {
 
   private static final List<SfOption> LOGIN_SECRETS = List.of(SfOption.PASSWORD, SfOption.TOKEN);
 
-  /**
-   * The keys for slots that a connect string may have without effect, and when they have none. As
-   * options they are rejected. So are those that no client takes without {@code sf_dir}.
-   */
-  private static final Map<SfOption, Predicate<SfOptions>> IDLE_IF =
-      Map.of(
-          SfOption.SENDER_ID,
-          all -> !all.hasDir() && !all.on(SfOption.EXACTLY_ONCE),
-          SfOption.DRAIN_ORPHANS,
-          all -> !all.hasDir() && all.is(SfOption.DRAIN_ORPHANS, "off"),
-          SfOption.SF_DURABILITY,
-          all ->
-              !all.commitOn().onDisk()
-                  && (all.hasDir() || all.is(SfOption.SF_DURABILITY, "memory")),
-          SfOption.SF_SYNC_INTERVAL_MILLIS,
-          all -> !all.commitOn().onDisk() && all.hasDir());
-
   private final EnumMap<SfOption, Setting> values = new EnumMap<>(SfOption.class);
   private final EnumMap<ConnectKey, Setting> engineOnly = new EnumMap<>(ConnectKey.class);
 
@@ -173,19 +156,10 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  /** Whether a connect string may have this key although the write has no use for it. */
-  public static boolean mayBeIdle(SfOption option) {
-    return IDLE_IF.containsKey(option);
-  }
-
-  private boolean hasDir() {
-    return isSet(SfOption.SF_DIR);
-  }
-
   /** Removes the pasted keys for slots that this write does not fill. */
   private void dropIdleSlotKeys() {
     for (SfOption option : pasted) {
-      if (mayBeIdle(option) && IDLE_IF.get(option).test(this)) {
+      if (IdleSlotKeys.isIdle(option, this)) {
         values.remove(option);
         WarningLog.warn(
             LOG,
