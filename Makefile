@@ -135,7 +135,7 @@ platforms: build ## run on Windows under Wine, on ARM under QEMU, and with Spark
 
 ##@ Speed
 
-bench: setup ## measure speed against the floor, the released client and JDBC; SERVER=real; ARGS="--only KEY --profile", "--jmh"
+bench: setup ## measure the published ratios against JDBC, QuestDB's clients and Delta; SERVER=real; ARGS="--all", "--only KEY --profile", "--jmh"
 	@tools/bench.sh $(ARGS)
 
 scale: setup ## measure the cost of many lanes, tables and symbols, and of recovery; ARGS="tables" selects curves

@@ -122,7 +122,12 @@ def _store(addr: str, home: Path) -> dict[str, str]:
 
 
 def catch_up(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Ticks, until they are visible."""
+    """Ticks, until they are visible.
+
+    The backlog has 1,000 micro-batches of 1,000 ticks in two slots, and the table has deduplication keys. The
+    time starts with the write that adopts the slots. The server limits it, because each task of each
+    micro-batch is a transaction.
+    """
     ours, addr, effort = _Writer(rig), rig.database.addr, rig.effort
     batches = effort.rows // 4 // BATCH_ROWS
     slots, rows = ours.backlog(batches, TICKS), range(batches * BATCH_ROWS)

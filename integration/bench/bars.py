@@ -1,4 +1,9 @@
-"""The figures that are measured, and the bar of each."""
+"""The figures that are measured, and the bar of each.
+
+In a key, ``released`` is QuestDB's released Python client. *The floor* is the least work that a Spark writer
+can do: it only copies each cell into an array. *Sending* goes to a server that only acknowledges. An append to
+a table without deduplication keys has ``atomic=off``, except in the ``default_`` and ``exact_`` keys.
+"""
 
 from __future__ import annotations
 
@@ -39,9 +44,12 @@ class Bar:
 BARS = {
     bar.key: bar
     for bar in (
-        Bar("database_vs_java", "A write into a database, against the Java client", 2),
-        Bar("database_vs_released", "A write into a database, against the Python client", 1.2),
-        Bar("database_vs_jdbc", "A write into a database, against JDBC", 7),
+        Bar("default_vs_jdbc", "A default write, against JDBC", 4),
+        Bar("default_vs_java", "A default write, against the Java client", 1),
+        Bar("default_vs_released", "A default write, against the Python client", 1),
+        Bar("database_vs_java", "A write with atomic=off, against the Java client", 2),
+        Bar("database_vs_released", "A write with atomic=off, against the Python client", 1.2),
+        Bar("database_vs_jdbc", "A write with atomic=off, against JDBC", 7),
         Bar("batch_vs_java", "Sending alone, against the Java client", 1.8),
         Bar("batch_vs_released", "Sending alone, against the Python client", 3.2),
         Bar("batch_vs_floor", "Sending alone, against the floor", 0.8),

@@ -121,7 +121,10 @@ def _to_ack_server(
 
 
 def batch(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Few symbols, to the server that only acknowledges."""
+    """Few symbols, to the server that only acknowledges.
+
+    Spark limits this case: it has seven tenths of the profile's samples.
+    """
     return _to_ack_server(rig, rig.trades(rig.effort.rows), "batch", keys)
 
 
@@ -131,7 +134,10 @@ def symbols(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
 
 
 def wide(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Many columns, and about as many cells as in the other cases."""
+    """Many columns, and about as many cells as in the other cases.
+
+    A round writes 100,000 rows of 300 columns, half of which are null.
+    """
     data = Source.of(source.wide(rig.effort.rows // 40), rig.work / "wide")
     return _to_ack_server(rig, data, "wide", keys)
 
@@ -186,17 +192,26 @@ def arrays(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     return _compare(rig, sink, {"json_rows_vs_explode": other}, keys, new_jvm=False)
 
 
-def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Into a new table of the database, until all rows are visible."""
+def _to_database(rig: Rig, write: Write, case: str, keys: Collection[str]) -> dict[str, Comparison]:
     data = rig.trades(rig.effort.rows // 4)
     frame = rig.spark.read.parquet(str(data.directory))
     others: dict[str, Contender] = {
-        "database_vs_java": partial(visible, rig, "java", with_java, frame, data),
-        "database_vs_released": partial(visible, rig, "released", with_released, frame, data),
-        "database_vs_jdbc": partial(visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
+        f"{case}_vs_java": partial(visible, rig, "java", with_java, frame, data),
+        f"{case}_vs_released": partial(visible, rig, "released", with_released, frame, data),
+        f"{case}_vs_jdbc": partial(visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
     }
-    sink = partial(visible, rig, "sink", with_sink, frame, data)
-    return _compare(rig, sink, others, keys, new_jvm=True)
+    sink = partial(visible, rig, "sink", write, frame, data)
+    return _compare(rig, sink, others, keys, new_jvm=case == "database")
+
+
+def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """A million rows with ``atomic=off`` into a new table of the database, until all are visible."""
+    return _to_database(rig, with_sink, "database", keys)
+
+
+def default(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """As :func:`database`, with the default, which is exactly once. The other sides are at least once."""
+    return _to_database(rig, with_defaults, "default", keys)
 
 
 def _fill(rig: Rig, table: str, first: str, days: int, each: int) -> None:
@@ -234,7 +249,11 @@ def _replacing(rig: Rig, days: int, frame: Any, data: Source) -> Contender:
 
 
 def replace(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """One day in the middle of a table, until its new rows are visible."""
+    """One day in the middle of a table, until its new rows are visible.
+
+    The day has a million rows, and the other days 100,000 each. The append writes the same rows to an empty
+    table.
+    """
     data = rig.trades(rig.effort.rows // 4)
     frame = rig.spark.read.parquet(str(data.directory))
     contenders = {f"{days} days": _replacing(rig, days, frame, data) for days in (100, 10)}
@@ -286,7 +305,12 @@ def _rewriting(rig: Rig) -> Contender:
 
 
 def rerun(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """A full day again, by an upsert or by a rewrite of its partitions, until its rows are visible."""
+    """A full day again, by an upsert or by a rewrite of its partitions, until its rows are visible.
+
+    The day has two million rows. The local day lies between two days of that size, so two million rows survive
+    its rewrite. The server limits the upsert, because it stores each row twice. The append's own time varies by
+    half between rounds.
+    """
     frame, data = _whole_day(rig, hours_ahead=0)
     offered = {
         "replace_keys_vs_append": ("keys", partial(_upserting, rig, frame, data)),

@@ -78,7 +78,10 @@ def _compare(
 
 
 def micro_batches(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """The driver holds all of them."""
+    """The driver holds all of them.
+
+    They have 100 rows of one task, 100,000 of two, and 2,000 of 200.
+    """
     results = {}
     for key in keys:
         batch = _MICRO_BATCHES[key]

@@ -1,4 +1,9 @@
-"""The example jobs against ones that are written by hand, each in a new process, until its rows are visible."""
+"""The example jobs against ones that are written by hand, each in a new process, until its rows are visible.
+
+Each side reads 4 million messages in 40 files with the same Spark settings. The jobs by hand parse with
+``from_json`` and send with the Python client. They have no dead-letter queue and no exactly-once guarantee.
+Spark's startup and Java's compilers limit both cases.
+"""
 
 from __future__ import annotations
 

@@ -37,7 +37,11 @@ def _turn(rig: Rig, package: str) -> Sample:
 
 
 def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """The last rows of the program, with each client's default settings."""
+    """The last rows of the program, with each client's default settings.
+
+    The last 100,000 of 130,000 prepared rows are timed until they are acknowledged. Bytecode is cached, and the
+    server creates the table.
+    """
     contenders = {
         "sender": partial(_turn, rig, "questdb_sf"),
         "released": partial(_turn, rig, "questdb"),

@@ -1,5 +1,6 @@
 """Measures writes and reads beside the floor, QuestDB's clients and JDBC. docs/internals/benchmarks.md has the method.
 
+By default it measures the published ratios. The docstring of each other case has its method.
 Prints a table, then one JSON line with each ratio. The picture, every round's figures and the profiles go to
 build/bench. A wrong count of rows fails the run; a missed bar does not, since it depends on the machine.
 """
@@ -56,6 +57,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     senders.varying_rows: ("row_varying_vs_fixed",),
     # The database starts last, because even an idle one takes CPU.
     batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
+    batches.default: ("default_vs_jdbc", "default_vs_java", "default_vs_released"),
     batches.replace: ("replace_100_vs_10", "replace_vs_append"),
     batches.rerun: ("replace_keys_vs_append", "replace_local_vs_append"),
     merges.merge: merges.KEYS,
@@ -93,7 +95,11 @@ def _keys(text: str) -> list[str]:
 def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     """Returns the options, and the arguments that are JMH's."""
     parser = argparse.ArgumentParser(prog="make bench", description=__doc__, allow_abbrev=False)
-    parser.add_argument("--only", type=_keys, metavar="KEY[,KEY]", help=", ".join(BARS))
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("--only", type=_keys, metavar="KEY[,KEY]", help=", ".join(BARS))
+    which.add_argument(
+        "--all", action="store_true", help="every key, not only the published ones; over an hour"
+    )
     length = parser.add_mutually_exclusive_group()
     length.add_argument(
         "--quick", action="store_true", help="few rows and rounds: a trial, not a measurement"
@@ -105,7 +111,7 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     parser.add_argument(
         "--write",
         action="store_true",
-        help="put the figures into the README and the manual; needs a whole run on a real server",
+        help="put the figures into the README and the manual; needs a real server",
     )
     parser.add_argument(
         "--jmh",
@@ -116,11 +122,12 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     if unknown := [argument for argument in rest if argument.startswith("--")]:
         parser.error(f"unrecognized arguments: {' '.join(unknown)}")
     chosen.jmh = chosen.jmh or bool(rest)
-    if chosen.jmh and (chosen.only or chosen.profile or chosen.write):
-        parser.error(f"--only, --profile and --write do not apply to JMH {' '.join(rest)}")
-    if chosen.write and (chosen.quick or chosen.only or servers.scriptable()):
-        parser.error("--write needs a whole run with SERVER=real: leave out --quick and --only")
-    jdbc = [key for key in chosen.only or BARS if key.endswith("_vs_jdbc")]
+    if chosen.jmh and (chosen.only or chosen.all or chosen.profile or chosen.write):
+        parser.error(f"--only, --all, --profile and --write do not apply to JMH {' '.join(rest)}")
+    if chosen.write and (chosen.quick or chosen.only or chosen.all or servers.scriptable()):
+        parser.error("--write needs SERVER=real, without --quick, --only and --all")
+    offered = BARS if chosen.all else report.PUBLISHED
+    jdbc = [key for key in chosen.only or offered if key.endswith("_vs_jdbc")]
     if servers.kind() == "image" and not chosen.jmh and jdbc:
         parser.error(
             f"{jdbc[0]} cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
@@ -130,7 +137,7 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
         parser.error(f"{CLIENT_JAR} names no file: {jar}")
     if not jar and (chosen.write or any(key in JAVA_KEYS for key in chosen.only or ())):
         parser.error(f"set {CLIENT_JAR} to a jar of QuestDB's Java client that speaks QWP")
-    chosen.only = chosen.only or [key for key in BARS if jar or key not in JAVA_KEYS]
+    chosen.only = chosen.only or [key for key in offered if jar or key not in JAVA_KEYS]
     return chosen, rest
 
 
@@ -146,8 +153,9 @@ def measure(rig: Rig, wanted: Collection[str]) -> dict[str, Comparison]:
 
 
 def write(results: report.Results, setting: str, repository: Path = REPOSITORY) -> None:
-    """Puts the results of a whole run into the pages and their picture."""
-    rows, docs = report.rows_of(results), repository / "docs"
+    """Puts the published results into the pages and their picture."""
+    rows = report.rows_of({key: results[key] for key in report.PUBLISHED})
+    docs = repository / "docs"
     image = "![The ratios of the table below, with their spreads](../images/bench.svg)"
     report.rewrite(docs / "performance.md", f"{report.for_users(rows)}\n\n{setting}")
     report.rewrite(docs / "internals/benchmarks.md", f"{image}\n\n{report.table(rows, False)}")
@@ -182,7 +190,6 @@ def main() -> None:
     (OUT / "rounds.json").write_text(rounds + "\n", encoding="utf-8")
     if chosen.write:
         write(results, setting)
-    print(f"\n{report.by_task(rows)}", file=sys.stderr)
     print(f"\n{report.table(rows)}\n\n{setting}\nThe picture is {OUT / 'bench.svg'}.")
     values = {key: found.value for key, found in results.items()}
     missed = [key for key, value in values.items() if not BARS[key].met(value)]

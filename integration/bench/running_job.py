@@ -77,7 +77,11 @@ def _turn(rig: Rig, stream: Stream, table: str, next_batch: Callable[[], Source]
 
 
 def warm(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """With Kafka's coordinates as keys, and with ``exactly_once``. All three views must agree at the end."""
+    """With Kafka's coordinates as keys, and with ``exactly_once``. All three views must agree at the end.
+
+    A micro-batch of a million messages is timed until the view counts them. The source is Parquet with Kafka's
+    columns. The stream by hand stores no keys.
+    """
     batch = cache(partial(_messages, rig))
     tables = {name: rig.unique("rides") for name in ("keys", "once", "by hand")}
     kafka = {"dedup_keys": "topic,partition,offset", "symbols": "city,topic"}

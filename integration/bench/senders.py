@@ -105,7 +105,10 @@ def _write_rows(data: list[Any], client: Any, drain: Callable[[Any], None], tabl
 
 
 def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """The same calls of ``row()``, with each client's default settings."""
+    """The same calls of ``row()``, with each client's default settings.
+
+    Python limits ``row()``, which is a call into the JVM. QuestDB's client is compiled code.
+    """
     data = _single_rows(rig.effort.rows // 40)
     conf = f"ws::addr={rig.ack_server.addr};"
     write = partial(_write_rows, data)
@@ -189,7 +192,12 @@ class _Flusher:
 
 
 def acknowledgement(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """The clients flush in turn, at random intervals."""
+    """The clients flush in turn, at random intervals.
+
+    Each flush has 50 rows for a new table, after 400 flushes into other tables. ``Sender`` needs three round
+    trips where the client needs one: it checks its tables before the rows leave, and afterwards that they were
+    not replaced. QuestDB 10.2 does not need the second check.
+    """
     conf = f"ws::addr={rig.database.addr};auto_flush=off;"
     with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
         clients = ((sender, _drain), (released, _drain_released))

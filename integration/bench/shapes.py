@@ -1,4 +1,10 @@
-"""Batch writes of rows that are not narrow: log lines, order books, decimals and 300 doubles."""
+"""Batch writes of rows that are not narrow: log lines, order books, decimals and 300 doubles.
+
+Each shape also has a timestamp and a symbol. A log line has 700 bytes, an order book has two arrays of 40
+doubles, and the decimals are four ``DECIMAL(38,18)`` columns. The database gets a quarter of the rows that are
+sent. Memory and the socket limit long texts and arrays: the floor copies a value once, and the sink copies it
+five times and scans it three times.
+"""
 
 from __future__ import annotations
 

@@ -135,7 +135,11 @@ def small_batch(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
 
 
 def once(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """A large micro-batch into an empty table of the database, until its rows are visible."""
+    """A large micro-batch into an empty table of the database, until its rows are visible.
+
+    It has a million rows, and the other side has the deduplication key ``id``. ``exactly_once`` pays for
+    Spark's shuffle and sort, and the server gets no row until they have ended.
+    """
     data, server = rig.trades(rig.effort.rows // 4), rig.database
 
     def contender(**options: str) -> Contender:

@@ -1,4 +1,10 @@
-"""Streams in the shape of a topic or an aggregation: many tasks, each of which spans its micro-batch's whole time."""
+"""Streams in the shape of a topic or an aggregation: many tasks, each of which spans its micro-batch's whole time.
+
+The table has deduplication keys. The 200 tasks have 2,000 rows in all, and the 32 have 400,000. The time is
+Spark's ``addBatch`` time, plus the wait until the rows are visible. CPU time is that of the whole process, so
+Spark's includes making the rows. Spark's shuffle limits these cases, because each task writes shuffle files
+however few rows it has.
+"""
 
 from __future__ import annotations
 

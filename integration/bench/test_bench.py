@@ -10,6 +10,7 @@ import questdb
 from integration.bench import picture, report, run, shapes, source
 from integration.bench.ack_server import ack_server
 from integration.bench.bars import BARS
+from integration.bench.rig import CLIENT_JAR
 from integration.bench.rounds import Comparison, Sample, WrongCount, check_rows, interleave
 from questdb_sf import Sender
 from tests.harness.server import REPOSITORY
@@ -70,6 +71,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
     shown = report.rows_of(results)
     rows = [line.split("|") for line in report.table(shown).splitlines()[2:]]
     assert [row[1].strip("` ") for row in rows if row[-2].strip() == "missed"] == [
+        "default_vs_jdbc",
         "database_vs_jdbc",
         "batch_vs_released",
         "books_vs_released",
@@ -92,47 +94,46 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 20
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 21
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:
     results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
-    results["database_vs_released"] = Comparison([2e6], [1e6])
+    results["default_vs_released"] = Comparison([0.5e6], [1e6])
     results["read_vs_jdbc"] = Comparison([0.8e6, 0.9e6, 1.2e6, 1.3e6, 1.4e6], [1e6] * 5)
-    results["view_job_vs_by_hand"] = Comparison([60e3], [50e3])
-    write, read, job, _, cold = report.headlines(report.rows_of(results)).splitlines()
-    assert "3,000,000 rows/s, 3.0 times as fast as a job" in job
-    assert "startup: 60,000 rows/s, 1.2 times as fast" in cold
-    assert "2.0 times as fast as QuestDB's Python client" in write
+    write, read = report.headlines(report.rows_of(results)).splitlines()
+    assert "500,000 rows/s, 3.0 times as fast as Spark's JDBC sink" in write
+    assert "2.0 times as slow as QuestDB's Python client" in write
     assert "about as fast as Spark's JDBC source" in read
 
 
 def test_users_get_plain_names_and_see_where_we_are_slower(tmp_path: Path) -> None:
     shutil.copytree(REPOSITORY / "docs", tmp_path / "docs")
     shutil.copy(REPOSITORY / "README.md", tmp_path)
-    results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
-    results["database_vs_jdbc"] = Comparison([3e6], [2e6])
-    results["ack_vs_released"] = Comparison([8], [2])
-    # The median of the rounds' ratios is 3.
-    results["arrow_vs_released"] = Comparison([3e6, 4e6, 9e6], [1e6, 2e6, 3e6])
+    results = dict.fromkeys(report.PUBLISHED, Comparison([3e6], [1e6]))
+    results["default_vs_jdbc"] = Comparison([3e6], [2e6])
+    results["exact_small_vs_direct"] = Comparison([8], [2])
     run.write(results, "SETTING", tmp_path)
     users, contributors = (
         report.parts(tmp_path / "docs" / name)[1]
         for name in ("performance.md", "internals/benchmarks.md")
     )
     cells = [[cell.strip() for cell in line.split("|")[2:-1]] for line in users.splitlines()]
-    write = ["3,000,000 rows/s", "Spark's JDBC sink", "2,000,000 rows/s", "1.5 times as fast"]
-    assert cells[2] == write
-    assert ["8.0 ms", "QuestDB's Python client", "2.0 ms", "**4.0 times as slow**"] in cells
-    assert [
-        "4,000,000 rows/s",
-        "QuestDB's Python client",
-        "2,000,000 rows/s",
-        "2.0 times as fast",
-    ] in cells
+    assert cells[2] == ["3,000,000 rows/s", "Spark's JDBC sink", "1.5 times as fast"]
+    assert ["8.0 ms", "the same with `atomic=off`", "**4.0 times as slow**"] in cells
     assert "SETTING" in users
     assert [key for key in BARS if key in users] == []
-    assert [key for key in BARS if key not in contributors] == []
+    assert {key for key in BARS if f"`{key}`" in contributors} == set(report.PUBLISHED)
+
+
+def test_a_run_measures_the_published_keys_unless_all_are_wanted(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setenv(CLIENT_JAR, __file__)
+    monkeypatch.setattr(run.servers, "kind", lambda: "real")
+    monkeypatch.setattr(run.servers, "scriptable", lambda: False)
+    assert run.arguments(["--write"])[0].only == list(report.PUBLISHED)
+    assert run.arguments(["--all"])[0].only == list(BARS)
 
 
 def test_the_rows_of_a_local_day_fill_it() -> None:
@@ -163,7 +164,14 @@ def test_arguments_of_jmh_select_it() -> None:
 
 @pytest.mark.parametrize(
     "given",
-    ["--only speed", "--quik", "--write --quick", "--write --only join_bytes", "--jmh --profile"],
+    [
+        "--only speed",
+        "--quik",
+        "--write --quick",
+        "--write --only join_bytes",
+        "--write --all",
+        "--jmh --profile",
+    ],
 )
 def test_options_that_make_no_sense_are_refused(given: str) -> None:
     with pytest.raises(SystemExit):
