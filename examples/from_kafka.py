@@ -1,7 +1,7 @@
 """From Kafka: JSON messages become rows, and a message that cannot be parsed becomes a dead letter.
 
 A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare": 12.5}.
-`questdb-sf manual kafka` shows how to start this job.
+`questdb-sf manual sources` shows how to start this job.
 """
 
 import argparse

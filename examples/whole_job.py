@@ -1,7 +1,7 @@
 """Aggregates in Spark: stores JSON from Kafka or files once, and one-minute aggregates in a second table.
 
 A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare": 12.5}.
-`questdb-sf manual aggregating` explains this job.
+`questdb-sf manual views` explains this job.
 """
 
 import argparse
@@ -139,7 +139,7 @@ def late_message(updates):
     return (
         f"The watermark dropped late rides from '{ride_bars['table']}': at least {updates}. "
         f"The table '{rides['table']}' still receives them. Stop the job and recompute the "
-        "aggregates, as `questdb-sf manual aggregating` shows. To accept later rides, lengthen "
+        "aggregates, as `questdb-sf manual views` shows. To accept later rides, lengthen "
         "the delay in withWatermark."
     )
 

@@ -49,6 +49,8 @@ def _sink_option(option):
 def _listed(way, page, heading):
     """The options in a section. The page is generated from the code, and a Java test fails if the two differ."""
     rows = page.partition(f"\n## {heading}")[2].partition("\n## ")[0]
+    for key in re.findall(r"\[`(\w+)`\]\(#\1\)", rows):  # A link stands for the sink's row.
+        rows += "\n" + re.search(rf'(?m)^\| `.*<a id="{key}">.*', page)[0]
     for names, value, default in re.findall(r"(?m)^\| (`.*?) \| (.*?) \| (.*?) \|", rows):
         words = [*re.findall(r"^\w+", value), *re.findall(r"`(\w+)`", value)]
         if words[0] in ("number", "milliseconds", "size"):

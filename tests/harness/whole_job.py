@@ -13,7 +13,7 @@ from tests.harness.healthy import healthy
 from tests.harness.pages import block
 from tests.harness.server import REPOSITORY, ServerProcess
 
-PAGE = REPOSITORY / "docs/aggregating.md"
+PAGE = REPOSITORY / "docs/views.md"
 
 
 def ride(second: int, fare: float, **more: Any) -> str:

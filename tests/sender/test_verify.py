@@ -107,7 +107,7 @@ def test_a_run_calls_each_metadata_function_of_the_product(
 
 
 def test_the_manual_names_each_feature(whole_run: dict[str, Any]) -> None:
-    page = (REPOSITORY / "docs/verifying.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "docs/commands.md").read_text(encoding="utf-8")
     assert [name for name in whole_run["features"] if f"`{name}`" not in page] == []
 
 

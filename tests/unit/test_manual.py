@@ -47,8 +47,8 @@ def test_a_page_can_be_named_without_its_folder(capsys) -> None:
 @pytest.mark.parametrize(
     ("name", "headings"),
     [
-        ("overwrite-operations", ["Recover from a failure", "Detect a lost concurrent write"]),
-        ("deployment", ["Grants", "Vendor distributions"]),
+        ("overwriting", ["Recover from a failure", "Detect a lost concurrent write"]),
+        ("deployment", ["Grants", "Vendor distributions", "Use a reverse proxy"]),
         ("losses", ["Backfill the missing rows", "Dead-letter records", "If the ledger cannot"]),
     ],
 )

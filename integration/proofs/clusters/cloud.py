@@ -59,8 +59,8 @@ class Cloud(Platform):
                 **s3.spark_settings(),
             }
         )
-        self._job = command("cloud.md", "spark-submit")
-        self._check = command("cloud.md", "export QDB_CLIENT_CONF")
+        self._job = command("deployment.md", "spark-submit", "s3a://")
+        self._check = command("deployment.md", "export QDB_CLIENT_CONF")
         self._read = messages.Mismatches()
 
     def _files(self, folder: str) -> dict[str, bytes]:
@@ -123,7 +123,7 @@ class Cloud(Platform):
         for attempt in ("replay", "replay-again"):
             for name, file in corrected.items():
                 self._store.write(f"{_LETTERS}/{name}", file)
-            self._tunneled(attempt, forward + command("cloud.md", "dlq replay"), status=1)
+            self._tunneled(attempt, forward + command("deployment.md", "dlq replay"), status=1)
             transactions.append(
                 self.stream.server.sql(f"SELECT count() FROM wal_transactions('{TABLE}')")
             )

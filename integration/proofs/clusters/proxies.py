@@ -61,7 +61,7 @@ def nginx(
     folder: Path, port: int, changes: Mapping[str, str]
 ) -> contextlib.AbstractContextManager[subprocess.Popen[bytes]]:
     """Runs the manual's configuration on loopback, with some texts replaced. SIGHUP reloads it and cuts connections."""
-    page = (REPOSITORY / "docs/cloud.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "docs/deployment.md").read_text(encoding="utf-8")
     manual = page.partition("```nginx")[2].partition("```")[0]
     for old, new in {"listen 8443": f"listen 127.0.0.1:{port}", **changes}.items():
         if old not in manual:

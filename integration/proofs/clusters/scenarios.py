@@ -73,8 +73,8 @@ class Kafka(Platform):
         self._state = machine.work / "rides"
         self.stream = Stream(machine, lambda part: local_files(self._state / part), password=False)
         self.stream.configure_spark({"spark.master": "local[2]", **self.stream.repository()})
-        self._batches = command("kafka.md", "spark-submit", without="--real-time")
-        self._real_time = command("kafka.md", "--real-time")
+        self._batches = command("sources.md", "spark-submit", without="--real-time")
+        self._real_time = command("sources.md", "--real-time")
         # Letters and offsets are there only when a batch ends.
         self._short_batches = self._real_time.replace("5 minutes", "5 seconds")
 
@@ -89,7 +89,7 @@ class Kafka(Platform):
     def driver(self) -> None:
         """The driver is killed, and its tasks with it. Then `dlq show` prints a message."""
         self._restart(self._batches)
-        status = self.stream.shell("dlq", command("kafka.md", "dlq show")).wait()
+        status = self.stream.shell("dlq", command("sources.md", "dlq show")).wait()
         shown = (self.machine.logs / "dlq.log").read_text(encoding="utf-8")
         if "Oslo" not in shown:
             raise AssertionError(f"dlq show ended with {status} and no message: {shown[:500]}")

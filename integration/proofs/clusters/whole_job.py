@@ -29,7 +29,7 @@ class WholeJob(TwoExecutors):
     scenarios = ("kills",)
 
     def __init__(self, machine: Machine) -> None:
-        super().__init__(machine, "aggregating.md", in_order)
+        super().__init__(machine, "views.md", in_order)
         self.stream.checkpoints = ("checkpoints/rides", "checkpoints/ride_bars")
 
     def kills(self) -> None:

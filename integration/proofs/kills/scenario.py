@@ -10,7 +10,7 @@ slot's watermark. With ``ack``, it means an uncommitted micro-batch with frames 
 Files are added before each kill, so the stream cannot finish early.
 
 The table without keys is written with ``atomic=off``; :mod:`.exact` has the default.
-``docs/delivery.md`` defines which duplicates it may have. Before each kill, the run records the
+``docs/exactly-once.md`` defines which duplicates it may have. Before each kill, the run records the
 position of Spark's commit log, then the unacknowledged rows in the slots. After the kill and any network cut, it
 records the position of Spark's offset log. Those unacknowledged rows and the rows of uncommitted micro-batches may
 arrive twice. Any other duplicate is unexpected. A kill loses no rows, so a warning of trouble is a false alarm,

@@ -71,7 +71,7 @@ def follow_recipe(name: str, context: str, spark: Any, server: QuestDb, work: Pa
     from pyspark.sql import functions as sf
 
     page: dict[str, Any] = {}
-    exec(block(REPOSITORY / "docs/kafka.md", "from_avro"), page)
+    exec(block(REPOSITORY / "docs/sources.md", "from_avro"), page)
     definition, good = _encoded(name, work)
     value = sf.when(sf.col("id") < _DAMAGED, good).when(sf.col("id") == _DAMAGED, sf.expr("X'FF'"))
     value = value.when(sf.col("id") == _EMPTY, sf.expr("X''"))

@@ -46,7 +46,7 @@ def test_the_copy_ends_equal_to_its_delta_table(server: ServerProcess, tmp_path:
     def run(application: str, rows: int) -> None:
         output = run_application(application, server, tmp_path)
         server.settle("orders")
-        live = block(REPOSITORY / "docs/batch-writes.md", "NOT deleted").strip(";\n")
+        live = block(REPOSITORY / "docs/dimensions.md", "NOT deleted").strip(";\n")
         copy = server.sql(f"SELECT id, ts::long, price, state FROM ({live}) ORDER BY id")
         assert copy == json.loads(output.splitlines()[-1])
         assert len(copy) == rows

@@ -34,19 +34,18 @@ def printed(page: str) -> str:
 WITH_SPARK = {
     README: ["|2026-01-0", "|    2|", "1000 rows"],
     DOCS / "quickstart.md": ["|Lyon|     5.0|", "|Oslo|     7.0|"],
-    DOCS / "batch-writes.md": [printed("batch-writes.md"), "| tea|   30|"],
+    DOCS / "batch-writes.md": [printed("batch-writes.md")],
     DOCS / "streaming-writes.md": ["100\n"],
     DOCS / "reading.md": ["|  2|", ":00| 60|", "|119|     1|", "GROUP BY"],
     DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|", "\n|ETH-USD|2615.54|"],
     DOCS / "json.md": ["|Lyon|12.50|", "|12.5|"],
-    DOCS / "delivery.md": [],
     DOCS / "exactly-once.md": [],
     DOCS / "invalid-records.md": ["|10.0.0.1|"],
-    DOCS / "schema-evolution.md": [printed("schema-evolution.md")],
-    DOCS / "security.md": [],
+    DOCS / "types.md": [printed("types.md")],
+    DOCS / "deployment.md": [],
     DOCS / "monitoring.md": ["rows written: 10"],
     DOCS / "store-and-forward.md": [],
-    DOCS / "java-api.md": [],
+    INSTALLATION: [],
     DOCS / "overwriting.md": [printed("overwriting.md")],
     DOCS / "merge.md": [],
     DOCS / "dimensions.md": [],
@@ -89,16 +88,13 @@ def test_every_block_is_run() -> None:
         "README.md": 2,
         "docs/installation.md": 3,  # of sbt's block, only the coordinates are checked
         "docs/catalog.md": 1,
-        "docs/migration.md": 3,  # the jobs before the move, which write to other sinks
-        "docs/batch-writes.md": 3,  # test_delta.py runs the script and the query
-        "docs/tutorial.md": 4,  # test_first_job.py
-        "docs/job.md": 5,  # test_first_job.py and `make clusters`
-        "docs/aggregating.md": 3,  # test_examples.py, test_sources.py and `make clusters`
-        "docs/testing.md": 2,
-        "docs/kafka.md": 6,  # `make clusters` runs the commands of these pages.
-        "docs/cloud.md": 3,
+        "docs/migration.md": 1,  # the job before the move, which writes to another sink
+        "docs/dimensions.md": 3,  # test_delta.py runs the script and the query
+        "docs/job.md": 7,  # test_first_job.py, test_testing.py and `make clusters`
+        "docs/views.md": 4,  # test_first_job.py, test_examples.py, test_sources.py and `make clusters`
+        "docs/sources.md": 6,  # `make clusters` runs the commands of these pages.
         "docs/losses.md": 3,
-        "docs/deployment.md": 4,
+        "docs/deployment.md": 7,
         "docs/store-and-forward.md": 1,
         "docs/internals/development.md": 1,
     }
@@ -224,22 +220,21 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess, tmp_path: P
     assert_shown(reader, server, WITH_SPARK)
     in_shell = reader.run(["bash", "-eu", "-c", block(DOCS / "catalog.md", "questdb-sf sql")])
     assert "SYMBOL" in in_shell.stdout
-    counts = {"events": 2000, "loads": 3, "readings": 100, "watched": 10, "stored": 5, "nightly": 5}
-    for table, count in {**counts, "log": 10, "prices": 3, "orders": 1, "plays": 1}.items():
+    counts = {"events": 2000, "loads": 3, "readings": 100, "watched": 20, "stored": 10}
+    for table, count in {**counts, "log": 20, "prices": 3, "orders": 1}.items():
         server.assert_count(table, count)
     for table, rest in (("even", 0), ("odd", 1)):
-        server.assert_count(table, 100)  # 50 rows in each language
+        server.assert_count(table, 50)
         assert server.sql(f"SELECT DISTINCT value % 2 FROM {table}") == [[rest]]
-    server.settle("prices")  # SQL runs last, and undoes the price of Scala's atomic append.
     assert server.sql("SELECT price FROM prices WHERE item = 'tea'") == [[4.75]]
+    server.settle("stock")
+    assert server.sql("SELECT item, stock FROM stock") == [["tea", 30]]
     server.settle("meters")
     meters = server.sql("SELECT meter, kwh FROM meters ORDER BY meter")
     assert meters == [["attic", 0.0], ["cellar", 1.5], ["shed 1", 1.0]]
     server.settle("means")
     means = server.sql("SELECT sensor, mean, high FROM means ORDER BY sensor")
     assert means == [[0, 49.5, True], [1, 49.0, False], [2, 50.0, True]]
-    partitioning = "SELECT partitionBy FROM tables() WHERE table_name = 'price_history'"
-    assert server.sql(partitioning) == [["YEAR"]]
     records = [file.read_text() for file in tmp_path.glob("dlq/hosts/**/rows-*.jsonl")]
     assert [json.loads(record)["row"]["ip"] for record in records] == ["unknown"] * 2
 

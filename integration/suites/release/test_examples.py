@@ -191,7 +191,7 @@ def test_dead_letters_are_replayed(
 def test_the_whole_job_repeats_a_batch_and_continues(spark, server, monkeypatch, tmp_path):
     places = {name: tmp_path / name for name in ("rides-in", "from-files")}
     incoming, state = places.values()
-    words = [*block(REPO / "docs/aggregating.md", "--files").split()[1:], "partition_by=MONTH"]
+    words = [*block(REPO / "docs/views.md", "--files").split()[1:], "partition_by=MONTH"]
     monkeypatch.setattr(sys, "argv", [str(places.get(word, word)) for word in words])
     incoming.mkdir()
     start, future = 1_767_225_600, 9_000_000_000
@@ -322,7 +322,7 @@ LATER_RUN = {
 
 
 def test_the_manual_quotes_the_job_for_delta():
-    shown = block(EXAMPLES.parent / "docs/batch-writes.md", "keys = ")
+    shown = block(EXAMPLES.parent / "docs/dimensions.md", "keys = ")
     assert shown in (EXAMPLES / "from_delta.py").read_text(encoding="utf-8")
 
 

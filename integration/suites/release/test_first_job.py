@@ -45,8 +45,9 @@ def test_the_job_has_at_most_40_lines_of_code():
     assert len(re.findall(r"^ *[^#\s]", code, re.MULTILINE)) <= 40
 
 
-def test_the_tutorial_gives_the_rows_that_it_shows(run, server, tmp_path):
-    page = (REPOSITORY / "docs/tutorial.md").read_text(encoding="utf-8")
+def test_the_example_of_prepare_gives_the_rows_that_it_shows(run, server, tmp_path):
+    page = (REPOSITORY / "docs/views.md").read_text(encoding="utf-8")
+    page = page.partition("\n## Prepare a table")[2].partition("\n## ")[0]
     program = "".join(text for language, text in ANY_BLOCK.findall(page) if language == "python")
     for folder in ("rides-in", "from-files"):
         program = program.replace(folder, str(tmp_path / folder))
@@ -71,7 +72,7 @@ def test_the_view_follows_late_input_a_repeated_batch_a_repair_and_a_replay(
     monkeypatch.setattr(sys, "argv", [str(places.get(word, word)) for word in words])
     incoming.mkdir()
 
-    skip = textwrap.indent(block(REPOSITORY / "docs/kafka.md", "heartbeat"), "    ")
+    skip = textwrap.indent(block(REPOSITORY / "docs/sources.md", "heartbeat"), "    ")
     filtered = SCRIPT.replace("    if repair:\n", f"{skip}    if repair:\n")
     run()
     assert server.sql(MINUTES) == []

@@ -111,7 +111,7 @@ def test_the_whole_job_reports_rides_behind_its_watermark(spark, server, tmp_pat
 
     # Spark counts the two rides of one minute once.
     put(folder / "late", ride(1, 2), ride(2, 3), ride(60, 4), ride(3 * day, 6))
-    report = "watermark dropped late rides from 'ride_bars': at least 2.*manual aggregating"
+    report = "watermark dropped late rides from 'ride_bars': at least 2.*manual views"
     with pytest.raises(SystemExit, match=report):
         job.run()
     assert len(re.findall(report, caplog.text)) == 1

@@ -1,4 +1,4 @@
-"""The fixtures of ``questdb_sf.testing``, used as docs/testing.md says."""
+"""The fixtures of ``questdb_sf.testing``, used as docs/job.md says."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.harness.waiting import PATIENCE_SECONDS
 
 pytest_plugins = ["questdb_sf.testing"]
 
-PAGE = REPOSITORY / "docs/testing.md"
+PAGE = REPOSITORY / "docs/job.md"
 PLUGIN = 'pytest_plugins = ["questdb_sf.testing"]\n'
 LATER_TESTS = """
 from questdb_sf.testing import Server

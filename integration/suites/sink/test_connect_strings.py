@@ -184,7 +184,7 @@ def save(frame: Any, table: str, **options: str) -> None:
 def test_the_table_has_every_key_and_explains_every_difference() -> None:
     page = (REPOSITORY / "docs/options.md").read_text("utf-8").partition("## Keys of the plain")[2]
     given = {pair.partition("=")[0] for case in CASES for pair in case.keys.split(";")}
-    assert set(re.findall(r"(?m)^\| `(\w+)`", page)) - given == {"addr"}
+    assert set(re.findall(r"(?m)(?:^\| |[:,] \[)`(\w+)`", page)) - given == {"addr"}
     for case in CASES:
         agree = len({verdict == OK for verdict in (case.released, case.sender, case.sink)}) == 1
         assert agree != bool(case.why), case

@@ -274,7 +274,7 @@ def test_the_kafka_page_transforms_rows_and_keeps_bad_messages(spark, server, ta
     bad = ["{", f"{skipped},{CLEAN}", skipped + CLEAN]
     rows = frame(spark, [CLEAN, skipped, *bad])
     names = {"messages": rows.selectExpr("*", "'rides' AS topic")}
-    exec(block(REPOSITORY / "docs/kafka.md", "sf.get_json_object"), names)
+    exec(block(REPOSITORY / "docs/sources.md", "sf.get_json_object"), names)
     save(names["messages"], options)
     assert stored(server, table, "city, source") == {0: ["Zürich", "RIDES"]}
     assert sorted(original(letter).decode() for letter in letters(options)) == bad

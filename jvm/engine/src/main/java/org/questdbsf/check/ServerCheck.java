@@ -146,7 +146,7 @@ public final class ServerCheck {
           + " expects";
     }
     if (failure.isOfProxy() || failure.httpStatus() != 0) {
-      return "for what a proxy needs, see `questdb-sf manual cloud`";
+      return "for what a proxy needs, see `questdb-sf manual deployment`";
     }
     if (probe.speaksOtherScheme(failure, 1)) {
       return probe.schemeAdvice();

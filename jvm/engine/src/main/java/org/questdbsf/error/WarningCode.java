@@ -237,7 +237,7 @@ public enum WarningCode {
       Kind.LOSS,
       "An overwrite or `DELETE` has not finished, so the table may lack rows or keep old ones.",
       "If that write has failed, run it again, and keep its staging table until then. See"
-          + " `overwrite-operations.md`."),
+          + " `overwriting.md`."),
   OVERWRITE_RECOVERED(
       Kind.RISK,
       "This write has finished or cleaned up an earlier one that had failed.",

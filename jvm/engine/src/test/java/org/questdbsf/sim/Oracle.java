@@ -17,7 +17,7 @@ import org.questdbsf.testserver.Release;
 /**
  * Judges a simulation by what the writers were given and what the model server has stored. It uses
  * no code of the product. Each excuse that it accepts ends in time, and is a limit that
- * docs/delivery.md or docs/internals/protocol.md states.
+ * docs/exactly-once.md or docs/internals/protocol.md states.
  */
 final class Oracle {
   /** The kinds of failure. Their names in lower case are the keys of {@code make simulate}. */

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -95,7 +96,7 @@ public final class ReferencePages {
     page.append(
         """
         These are the options of `format("questdb-sf")` and of the catalog. Names are case-insensitive, and have at most 128 characters.
-        Each option can also be a key of `connect_string`. [The glossary](glossary.md) explains terms such as frame, lane and slot.
+        Each option can also be a key of `connect_string`. [The glossary](troubleshooting.md#glossary) explains terms such as frame, lane and slot.
 
         An unknown option is an error. So is an option that has two different values, or that has no effect with your other options.
         An option that [applies to no column](monitoring.md#data-quality-warnings) logs a warning.
@@ -193,13 +194,16 @@ public final class ReferencePages {
 
   /** Describes only the keys that the sink lacks, or that mean something else there. */
   private static void senderKeys(StringBuilder page) {
+    List<String> same = new ArrayList<>();
     StringBuilder common = new StringBuilder();
     StringBuilder own = new StringBuilder();
     for (ConnectKey key : ConnectKey.values()) {
       String byDefault = key.defaultText(ConfigPreset.ENGINE);
       Optional<SfOption> shared = optionLike(key);
       String names = names(key.key(), key.aliases()) + anchor("sender-" + key.key());
-      if (shared.isPresent()) {
+      if (shared.isPresent() && Objects.equals(shared.get().defaultValue(), byDefault)) {
+        same.add("[" + code(key.key()) + "](#" + key.key() + ")");
+      } else if (shared.isPresent()) {
         row(common, names, value(key.type()), code(byDefault));
       } else {
         row(own, names, value(key.type()), code(byDefault), key.doc());
@@ -210,8 +214,15 @@ public final class ReferencePages {
 
         ## Keys of the plain `Sender`
 
-        [`Sender`](python.md) shares these keys with the sink, so they are described above. The notes in italics
+        [`Sender`](python.md) shares many keys with the sink, so they are described above. The notes in italics
         there concern only Spark.
+
+        """);
+    page.append("These have the same defaults: ").append(String.join(", ", same)).append(".\n");
+    page.append(
+        """
+
+        These have another default:
 
         | Key | Value | Default in `Sender` |
         |---|---|---|
@@ -295,7 +306,7 @@ public final class ReferencePages {
     page.append(
         """
         [Monitoring](monitoring.md#read-the-metrics) shows how to read these metrics, and
-        [the glossary](glossary.md) explains terms such as frame, lane and slot.
+        [the glossary](troubleshooting.md#glossary) explains terms such as frame, lane and slot.
 
         A gauge shows the current value. A counter grows while a query runs, and restarts at 0 with
         it. With `foreachBatch`, counters cover all writes of the stream, and are reset by the first.
@@ -326,7 +337,7 @@ public final class ReferencePages {
 
         `suspended_tables` and `invisible_rows` are checked only while a task's connection is open,
         and the driver keeps their values for a minute. So 0 does not prove that all is visible;
-        [`await_visible`](delivery.md#wait-until-rows-are-visible) does.
+        [`await_visible`](exactly-once.md#wait-until-rows-are-visible) does.
 
         While rows wait in slots, the progress also has `undelivered_rows_by_slot`. Spark's own
         `recordsWritten` and `bytesWritten` are filled too.

@@ -71,7 +71,7 @@ public final class OtherWriters {
                  + " sent rows with timestamps %s then, check that the table has those rows, and"
                  + " resend any that are missing. Rows with other timestamps are safe. Only a WAL"
                  + " that records each transaction's time range can rule out a loss; see"
-                 + " `questdb-sf manual overwrite-operations`.")
+                 + " `questdb-sf manual overwriting`.")
                 .formatted(table, when, isLong ? doubted.hull() : doubted)));
   }
 }

@@ -31,7 +31,7 @@ final class VersionRules {
           "version_column cannot be used with commit_on=durable, because SQL commits its rows, and"
               + " has no durable acknowledgements. Remove request_durable_ack, and set"
               + " commit_on=ack. To keep commits durable, configure the server as `questdb-sf"
-              + " manual delivery` shows.");
+              + " manual exactly-once` shows.");
     }
   }
 
