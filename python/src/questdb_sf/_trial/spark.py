@@ -45,4 +45,4 @@ def end_writes(spark: Any) -> None:
     """Stops all queries and closes their lanes, which would otherwise keep sending."""
     for query in spark.streams.active:
         query.stop()
-    spark.sparkContext._jvm.org.questdbsf.spark.lane.LanePools.shared().closeLanes()
+    spark.sparkContext._jvm.org.questdbsf.spark.wiring.Features.ALL.pools().closeLanes()

@@ -30,7 +30,9 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.SfTable;
+import org.questdbsf.spark.write.WriteMode;
 
 /**
  * The table of {@code format(...)} with a given schema: the target of a write, or the source of a
@@ -78,9 +80,13 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
       try {
         sink =
             new SfTable(
-                session, schema, DerivedOptions.apply(SfOptions.of(options), options), stated);
+                session,
+                schema,
+                DerivedOptions.apply(SfOptions.of(options), options),
+                Features.ALL,
+                stated);
       } catch (SfException e) {
-        FormatWrite.Mode mode = streaming ? FormatWrite.Mode.STREAM : FormatWrite.Mode.UNTOLD;
+        WriteMode mode = streaming ? WriteMode.STREAM : WriteMode.UNTOLD;
         throw SinkException.of(stated.corrected(e, mode, any -> {}));
       }
     }

@@ -37,6 +37,7 @@ import org.questdbsf.spark.catalog.CatalogCorrection;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.CatalogTable;
 import org.questdbsf.spark.catalog.ColumnChanges;
+import org.questdbsf.spark.catalog.ExistingTables;
 import org.questdbsf.spark.catalog.Namesakes;
 import org.questdbsf.spark.catalog.NewStreamTable;
 import org.questdbsf.spark.catalog.PendingTable;
@@ -248,7 +249,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       return defer(table, stored, schema, partitioning, properties);
     }
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
-    TableDescription created = raised(() -> CatalogTable.require(options.server(), stored));
+    TableDescription created = raised(() -> ExistingTables.require(options.server(), stored));
     if (partitioning.length == 1 && Pipelines.isDefining()) {
       RecordedTypes.recordPartitionColumn(options.server(), created);
     }
@@ -339,7 +340,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     } finally { // some changes may have run
       cached.refresh(SparkSession.active(), found.name(), null);
     }
-    return load(table, raised(() -> CatalogTable.require(options.server(), found.name())));
+    return load(table, raised(() -> ExistingTables.require(options.server(), found.name())));
   }
 
   @Override

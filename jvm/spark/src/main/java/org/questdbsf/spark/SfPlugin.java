@@ -21,6 +21,7 @@ import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.lane.AfterStop;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.ReportedPools;
+import org.questdbsf.spark.lane.SlotLogs;
 import org.questdbsf.spark.options.JavaRelease;
 import org.questdbsf.spark.report.OrderReport;
 import org.questdbsf.spark.report.Parcel;
@@ -28,6 +29,7 @@ import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.wiring.Features;
 
 /**
  * Optional, {@code spark.plugins=org.questdbsf.spark.SfPlugin}. Executors report errors to the
@@ -99,9 +101,10 @@ public final class SfPlugin implements SparkPlugin {
       // names would collide with the driver's.
       local = "driver".equals(SparkEnv.get().executorId());
       if (!local) {
-        ReportedPools pools = LanePools.shared().reported();
-        LanePools.shared().publisher().connect(plugin::send);
-        LanePools.shared().orders().connect(plugin::ask);
+        LanePools lanes = Features.ALL.pools();
+        ReportedPools pools = lanes.reported();
+        lanes.publisher().connect(plugin::send);
+        SlotLogs.of(lanes).orders().connect(plugin::ask);
         ReadWait.sendThrough(read -> send(plugin, read));
         ReadWarning.sendThrough(warning -> send(plugin, warning));
         Hook.DISPLAY.run(() -> register(plugin.metricRegistry(), pools::value));
@@ -118,11 +121,12 @@ public final class SfPlugin implements SparkPlugin {
 
     @Override
     public void shutdown() {
-      LanePools.shared().orders().disconnect();
-      LanePools.shared().publisher().disconnect();
+      LanePools lanes = Features.ALL.pools();
+      SlotLogs.of(lanes).orders().disconnect();
+      lanes.publisher().disconnect();
       try {
         if (local) {
-          AfterStop.releaseSlots(LanePools.shared());
+          AfterStop.releaseSlots(lanes);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

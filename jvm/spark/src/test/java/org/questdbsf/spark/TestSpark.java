@@ -15,7 +15,7 @@ import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.testserver.TestServer;
 
 /**
@@ -55,7 +55,7 @@ public final class TestSpark implements AfterEachCallback {
     for (StreamingQuery query : SESSION.streams().active()) {
       query.stop();
     }
-    LanePools.shared().closeLanes();
+    Features.ALL.pools().closeLanes();
     SERVER.script().reset();
   }
 

@@ -22,10 +22,8 @@ import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.AdvisedSettings;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
-import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.correction.Correction;
 import org.questdbsf.spark.driver.SinkException;
@@ -47,6 +45,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.spark.read.RowCondition;
+import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.OverwriteMode;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
@@ -378,12 +377,14 @@ public final class CatalogTable
   SfTable sink(StructType rows, Map<String, String> ofWrite, boolean streaming) {
     SfOptions all = insertion().options(rows, ofWrite, streaming);
     boolean ofSql = !streaming && PlanLookup.isInsertInSql();
-    return new SfTable(session, rows, ofSql ? insertion().withTextOfSql(rows, all) : all);
+    return new SfTable(
+        session, rows, ofSql ? insertion().withTextOfSql(rows, all) : all, Features.ALL);
   }
 
   /** As {@link #sink}, for a staging table. A slot's rows would outlive its name. */
   SfTable sinkWithoutSlots(StructType rows, Map<String, String> ofWrite) {
-    return new SfTable(session, rows, insertion().options(rows, ofWrite, false).withoutSlots());
+    return new SfTable(
+        session, rows, insertion().options(rows, ofWrite, false).withoutSlots(), Features.ALL);
   }
 
   @Override
@@ -479,17 +480,6 @@ public final class CatalogTable
   @Override
   public String toString() {
     return stream == null ? "questdb-sf[table '" + table.name() + "']" : stream.toString();
-  }
-
-  /** Describes a table that the catalog has just created or altered. */
-  public static TableDescription require(ServerTables server, String table) {
-    return server.describe(table).orElseThrow(() -> dropped(table));
-  }
-
-  static SfException dropped(String table) {
-    return new SfException(
-        ErrorCode.TABLE_MISSING,
-        "table '" + table + "' was dropped during this statement; run the statement again.");
   }
 
   /** Refuses a view of any kind. */

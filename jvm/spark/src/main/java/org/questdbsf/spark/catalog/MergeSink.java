@@ -18,6 +18,7 @@ import org.questdbsf.spark.internals.WriteTarget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 
@@ -33,7 +34,7 @@ record MergeSink(
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info, WritePlan plan) {
     StructType rows = named(info.schema());
-    SfTable sink = SinkException.raised(() -> new SfTable(session, rows, options()));
+    SfTable sink = SinkException.raised(() -> new SfTable(session, rows, options(), Features.ALL));
     return new WriteBuilder() {
       @Override
       public Write build() {

@@ -65,7 +65,7 @@ public final class NewStreamTable implements ToTable.Sink, ReportsSinkMetrics {
       if (table == null) {
         Replacement.run(name, () -> create(info, plan, completeMode));
         cached.uncache(session, name, null);
-        table = lookup.get().orElseThrow(() -> SinkException.of(CatalogTable.dropped(name)));
+        table = lookup.get().orElseThrow(() -> SinkException.of(ExistingTables.dropped(name)));
       }
     } finally {
       SparkSession.setActiveSession(ofStream);

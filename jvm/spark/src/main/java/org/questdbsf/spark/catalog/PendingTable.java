@@ -39,11 +39,13 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.rowid.NullIds;
+import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.OverwriteMode;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.SfWrite;
 import org.questdbsf.spark.write.SinkWrite;
 import org.questdbsf.spark.write.VersionOrder;
+import org.questdbsf.spark.write.WriteMode;
 import org.questdbsf.staged.ending.Rollback;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
@@ -164,7 +166,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     return options.has(SfOption.VERSION_COLUMN, info.options())
         ? VersionOrder.of(
             planned,
-            new SfTable(session, info.schema(), options.forNew(name, stated(info.options()))),
+            new SfTable(
+                session, info.schema(), options.forNew(name, stated(info.options())), Features.ALL),
             info,
             info.schema(),
             plan)
@@ -250,7 +253,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         });
     usesSlots = true;
     var table =
-        new CatalogTable(cached, spelling, options, CatalogTable.require(options.server(), name));
+        new CatalogTable(cached, spelling, options, ExistingTables.require(options.server(), name));
     write =
         new SfWrite(
             table.sink(info.schema(), given, false), info.queryId(), info.schema(), plan, null);
@@ -280,11 +283,12 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
       if (all.getOrDefault(SfOption.EXACTLY_ONCE.key(), "off").matches("(?i)on|true")) {
         // Spark runs this append as a creation, which exactly_once refuses.
         return new FormatWrite(all, info.schema())
-            .restated(correction.withoutStatement(), FormatWrite.Mode.APPEND);
+            .restated(correction.withoutStatement(), WriteMode.APPEND);
       }
     }
     correction.checkedBy(corrected -> {
-      SfTable sink = new SfTable(session, info.schema(), options.forNew(name, corrected));
+      SfTable sink =
+          new SfTable(session, info.schema(), options.forNew(name, corrected), Features.ALL);
       SparkRules.checkReplacement(sink.options());
     });
     return orCreates ? correction.ofOverwrite() : correction.ofAppend();
@@ -371,7 +375,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
             }
             Replacement.create(replacement, server, replaced, definition);
           });
-      return CatalogTable.require(server, replacement.write().stagingName());
+      return ExistingTables.require(server, replacement.write().stagingName());
     }
     if (staged) {
       Replacement.run(
@@ -384,7 +388,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     } else {
       server.execute(definition.statement(name));
     }
-    created = CatalogTable.require(server, staged ? replacement.write().stagingName() : name);
+    created = ExistingTables.require(server, staged ? replacement.write().stagingName() : name);
     definition.record(server, created, null);
     return created;
   }

@@ -172,7 +172,7 @@ final class Replacement {
     String staging = run.write().stagingName();
     boolean alike = definition.hasTimeOf(replaced) && definition.hasColumnsOf(replaced);
     run.defineTable(alike ? null : definition.statement(staging));
-    TableDescription created = CatalogTable.require(server, staging);
+    TableDescription created = ExistingTables.require(server, staging);
     for (String column : alike ? List.<String>of() : TableDefinition.indexed(server, replaced)) {
       if ("SYMBOL".equals(Insertion.typeOf(created, column))) {
         server.execute(

@@ -64,7 +64,7 @@ public record StreamCreation(CatalogOptions catalog, String name, Map<String, St
       server.execute(statement.replaceFirst("^CREATE TABLE", "$0 IF NOT EXISTS"));
       return;
     }
-    definition.record(server, CatalogTable.require(server, name), null);
+    definition.record(server, ExistingTables.require(server, name), null);
     definition.logChoice();
   }
 

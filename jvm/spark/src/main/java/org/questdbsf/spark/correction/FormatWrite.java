@@ -11,37 +11,21 @@ import org.questdbsf.spark.options.DerivedOptions;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.write.StatedWrite;
+import org.questdbsf.spark.write.WriteMode;
 
 /**
  * A write with {@code format(...)} as its user has stated it, from which a refusal gets the
  * corrected statement.
  */
-public record FormatWrite(Map<String, String> options, StructType schema) {
+public record FormatWrite(Map<String, String> options, StructType schema) implements StatedWrite {
   private static final String FORMAT = ".format(\"questdb-sf\")";
   private static final String ADD = "To add the rows";
   private static final String REPLACE = "To overwrite";
 
-  /** How the rows are written. */
-  public enum Mode {
-    /** A batch write whose mode Spark has not told yet. */
-    UNTOLD,
-    APPEND,
-    OVERWRITE,
-    STREAM,
-    /** A stream that is known to be in update mode. */
-    UPDATE;
-
-    boolean isStream() {
-      return this == STREAM || this == UPDATE;
-    }
-  }
-
-  /**
-   * Corrects a write that was refused for its options, its columns or its table.
-   *
-   * @param rulesOfMode refuses the options that do not suit what Spark has told about the write
-   */
-  public SfException corrected(SfException refusal, Mode mode, Consumer<SfOptions> rulesOfMode) {
+  @Override
+  public SfException corrected(
+      SfException refusal, WriteMode mode, Consumer<SfOptions> rulesOfMode) {
     if (!Correction.suits(refusal) || DerivedOptions.areIn(options)) {
       return refusal;
     }
@@ -55,7 +39,7 @@ public record FormatWrite(Map<String, String> options, StructType schema) {
   }
 
   /** Corrects a write that was refused for one of its calls, so even if its options are right. */
-  public SfException restated(SfException refusal, Mode mode) {
+  public SfException restated(SfException refusal, WriteMode mode) {
     WriteCompletion completion = new WriteCompletion(this, mode, refusal);
     OptionDraft draft = completion.complete();
     completion.verify(any -> {});
@@ -68,16 +52,16 @@ public record FormatWrite(Map<String, String> options, StructType schema) {
         || SparkSession.active().conf().contains("spark.sql.streaming.checkpointLocation");
   }
 
-  private SfException shown(SfException refusal, OptionDraft draft, Mode mode) {
+  private SfException shown(SfException refusal, OptionDraft draft, WriteMode mode) {
     Correction correction = new Correction(refusal, draft);
     if (draft.needsUser()) {
-      if (mode == Mode.UNTOLD && !draft.hasCondition()) {
+      if (mode == WriteMode.UNTOLD && !draft.hasCondition()) {
         draft.note("if you have set no mode, add mode(\"append\").");
       }
       return correction.error();
     }
     if (mode.isStream()) {
-      boolean updates = mode == Mode.UPDATE || draft.has("update_keys");
+      boolean updates = mode == WriteMode.UPDATE || draft.has("update_keys");
       String outputMode = updates ? ".outputMode(\"update\")" : "";
       return correction.ofStream(
           "df.writeStream" + FORMAT + outputMode + correction.options() + ".start()");

@@ -3,6 +3,7 @@ package org.questdbsf.spark.correction;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.write.WriteMode;
 
 /**
  * The write that Spark has begun on this thread, but not planned yet. In between, Spark refuses its
@@ -14,21 +15,21 @@ public final class UnplannedWrite {
       PerContext.of(() -> new ThreadLocal<>());
 
   private final FormatWrite write;
-  private final FormatWrite.Mode mode;
+  private final WriteMode mode;
 
-  private UnplannedWrite(FormatWrite write, FormatWrite.Mode mode) {
+  private UnplannedWrite(FormatWrite write, WriteMode mode) {
     this.write = write;
     this.mode = mode;
   }
 
   public static void setBatch(FormatWrite write) {
-    OF_THREAD.in(EngineContext.shared()).set(new UnplannedWrite(write, FormatWrite.Mode.APPEND));
+    OF_THREAD.in(EngineContext.shared()).set(new UnplannedWrite(write, WriteMode.APPEND));
   }
 
   /** Keeps only a stream that Spark will refuse, since another thread plans the others. */
   public static void setStream(FormatWrite write) {
     if (!FormatWrite.hasCheckpoint(write.options())) {
-      OF_THREAD.in(EngineContext.shared()).set(new UnplannedWrite(write, FormatWrite.Mode.STREAM));
+      OF_THREAD.in(EngineContext.shared()).set(new UnplannedWrite(write, WriteMode.STREAM));
     }
   }
 

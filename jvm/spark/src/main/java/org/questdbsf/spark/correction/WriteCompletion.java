@@ -32,6 +32,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.write.WriteMode;
 
 /**
  * Adds to the draft of a refused write what its rows, its table and its mode need, and then puts
@@ -39,13 +40,13 @@ import org.questdbsf.spark.plan.SparkType;
  */
 final class WriteCompletion {
   private final FormatWrite write;
-  private final FormatWrite.Mode mode;
+  private final WriteMode mode;
   private final SfException refusal;
   private final OptionDraft draft;
   private boolean tableIsMissing;
   @Nullable private TableDescription live; // null if the table is missing, or nobody has told
 
-  WriteCompletion(FormatWrite write, FormatWrite.Mode mode, SfException refusal) {
+  WriteCompletion(FormatWrite write, WriteMode mode, SfException refusal) {
     this.write = write;
     this.mode = mode;
     this.refusal = refusal;
@@ -85,9 +86,7 @@ final class WriteCompletion {
     rulesOfMode.accept(options);
     // An overwrite adds the column of row ids itself, and these checks would miss it in the rows.
     boolean addsIds =
-        mode == FormatWrite.Mode.OVERWRITE
-            && live != null
-            && live.dedupKeys().contains(TableSpec.ROW_ID);
+        mode == WriteMode.OVERWRITE && live != null && live.dedupKeys().contains(TableSpec.ROW_ID);
     boolean hasExamples = Stream.of("table", "dedup_keys", "update_keys").anyMatch(draft::isAsked);
     boolean connects = draft.mayConnect() && !hasExamples && !addsIds;
     Correction.rehearse(options, write.schema(), mode.isStream(), connects);
@@ -368,9 +367,9 @@ final class WriteCompletion {
       }
       return;
     }
-    if (draft.hasCondition() && mode == FormatWrite.Mode.UNTOLD) {
+    if (draft.hasCondition() && mode == WriteMode.UNTOLD) {
       draft.leaveToUser("check that you have set mode(\"overwrite\"), which replaceWhere needs.");
-    } else if (mode == FormatWrite.Mode.APPEND) {
+    } else if (mode == WriteMode.APPEND) {
       OptionRules.checkAppend(draft.parsed());
     }
 

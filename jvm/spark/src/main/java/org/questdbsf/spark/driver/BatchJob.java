@@ -29,6 +29,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.spark.state.QuerySnapshot;
 import org.questdbsf.spark.state.WriteFailure;
+import org.questdbsf.spark.write.WriteObserver;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
@@ -129,7 +130,7 @@ public final class BatchJob {
     watch = job;
   }
 
-  /** Reports success, after all tasks have committed and {@link DuplicateCheck} has seen them. */
+  /** Reports success, after all tasks have committed and the observer has seen them. */
   public void committed(List<TaskReport> reports) {
     run.commit(context, reports);
     ended(false);
@@ -144,19 +145,19 @@ public final class BatchJob {
   }
 
   /** Reports the job's failure once Spark has given the reason. Never throws. */
-  public void aborted(List<TaskReport> reports) {
+  public void aborted(List<TaskReport> reports, WriteObserver observer) {
     run.commit(context, reports);
     ended(true);
     if (staged != null) {
       if (staged.whenEndedLate(this::endedLate)) {
-        DuplicateCheck.aborted(run, watch, watch.cause);
+        observer.aborted(run, watch, watch.cause);
         return;
       }
       awaitTasks();
     }
     watch.cause.completeOnTimeout(
         "failed for an unknown reason; see Spark's error", CAUSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    DuplicateCheck.aborted(run, watch, watch.cause);
+    observer.aborted(run, watch, watch.cause);
     WriteSummary summary = summary();
     if (staged != null) {
       staged.close();

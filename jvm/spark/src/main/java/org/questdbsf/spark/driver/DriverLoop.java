@@ -26,7 +26,7 @@ import org.slf4j.Logger;
  */
 final class DriverLoop implements DriverState.Output {
   /** Users' log settings name this logger. */
-  private static final Logger LOG = EscapingLogger.of("org.questdbsf.spark.driver.DriverLedger");
+  private static final Logger LOG = EscapingLogger.of(DriverLoop.class);
 
   private final Executor thread = Threads.serial("questdb-sf-driver");
   private final DriverState state = new DriverState(this);
@@ -103,7 +103,7 @@ final class DriverLoop implements DriverState.Output {
       warn(event.queryId(), WarningCode.valueOf(event.warningCode()), ": " + event.message());
     }
     if (error == null) {
-      handlers.fire(event, SfRegistration.OutcomeCounter.NONE);
+      handlers.fire(event, HandlerQueue.OutcomeCounter.NONE);
       return;
     }
     try (var scope =

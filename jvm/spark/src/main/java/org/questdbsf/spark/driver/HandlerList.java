@@ -3,25 +3,26 @@ package org.questdbsf.spark.driver;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.report.SfEvent;
 
-/** The registered handlers of a {@link QueryRegistry}; see {@link SfHandlers}. Thread-safe. */
+/** The registered handlers of a {@link QueryRegistry}; see {@code SfHandlers}. Thread-safe. */
 final class HandlerList {
 
   private final Supplier<String> applicationId;
-  private final List<SfRegistration> handlers = new CopyOnWriteArrayList<>();
+  private final List<HandlerQueue> handlers = new CopyOnWriteArrayList<>();
   private final AtomicLong threads = new AtomicLong();
 
   HandlerList(Supplier<String> applicationId) {
     this.applicationId = applicationId;
   }
 
-  /** See {@link SfHandlers#add}. */
-  SfRegistration add(SfEventHandler handler, boolean errorsOnly, int capacity) {
+  /** See {@code SfHandlers.add}. */
+  HandlerQueue add(Consumer<SfEvent> handler, boolean errorsOnly, int capacity) {
     String application = applicationId.get();
     if (application == null) {
       throw new SfException(
@@ -34,8 +35,8 @@ final class HandlerList {
           ErrorCode.CONFIG_INVALID_VALUE,
           "A handler's queue capacity must be at least 1, but is " + capacity + ".");
     }
-    SfRegistration added =
-        new SfRegistration(handler, errorsOnly, application, capacity, handlers::remove);
+    HandlerQueue added =
+        new HandlerQueue(handler, errorsOnly, application, capacity, handlers::remove);
     handlers.add(added);
     added.start(threads.incrementAndGet());
     return added;
@@ -46,10 +47,10 @@ final class HandlerList {
    *
    * @return the number of interested handlers
    */
-  int fire(SfEvent event, SfRegistration.OutcomeCounter outcome) {
+  int fire(SfEvent event, HandlerQueue.OutcomeCounter outcome) {
     String application = applicationId.get();
     int interested = 0;
-    for (SfRegistration one : handlers) {
+    for (HandlerQueue one : handlers) {
       if (!one.belongsTo(application)) {
         one.remove();
       } else if (one.wants(event)) {
@@ -67,6 +68,6 @@ final class HandlerList {
   }
 
   void removeAll() {
-    handlers.forEach(SfRegistration::remove);
+    handlers.forEach(HandlerQueue::remove);
   }
 }

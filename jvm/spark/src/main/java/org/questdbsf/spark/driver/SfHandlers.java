@@ -27,7 +27,8 @@ public final class SfHandlers {
    */
   public static SfRegistration add(SfEventHandler handler, boolean errorsOnly, int capacity) {
     ReadWarning.sendThrough(QueryRegistry.shared()::receive); // the application may never write
-    return QueryRegistry.shared().handlers().add(handler, errorsOnly, capacity);
+    return new SfRegistration(
+        QueryRegistry.shared().handlers().add(handler::onEvent, errorsOnly, capacity));
   }
 
   /**

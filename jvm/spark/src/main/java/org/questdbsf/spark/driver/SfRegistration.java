@@ -1,14 +1,6 @@
 package org.questdbsf.spark.driver;
 
-import java.util.ArrayDeque;
-import java.util.function.Consumer;
 import org.questdbsf.Stable;
-import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.WarningCode;
-import org.questdbsf.runtime.Threads;
-import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.spark.report.SfEvent;
-import org.slf4j.Logger;
 
 /**
  * One handler with its queue and daemon thread. A full queue drops its oldest event, since counters
@@ -16,147 +8,40 @@ import org.slf4j.Logger;
  */
 @Stable
 public final class SfRegistration implements AutoCloseable {
-  private static final Logger LOG = EscapingLogger.of(SfRegistration.class);
+  private final HandlerQueue queue;
 
-  /** Receives the outcome of an event, in addition to this registration's own counters. */
-  interface OutcomeCounter {
-    OutcomeCounter NONE = (delivered, dropped) -> {};
-
-    void add(int delivered, int dropped);
-  }
-
-  private record Queued(SfEvent event, OutcomeCounter outcome) {}
-
-  private final SfEventHandler handler;
-  private final boolean errorsOnly;
-  private final String application;
-  private final int capacity;
-  private final Consumer<SfRegistration> onRemove;
-  private final ArrayDeque<Queued> queue = new ArrayDeque<>();
-  private boolean removed;
-  private long delivered;
-  private long failed;
-  private long dropped;
-  private String lastFailure;
-
-  SfRegistration(
-      SfEventHandler handler,
-      boolean errorsOnly,
-      String application,
-      int capacity,
-      Consumer<SfRegistration> onRemove) {
-    this.onRemove = onRemove;
-    this.handler = handler;
-    this.errorsOnly = errorsOnly;
-    this.application = application;
-    this.capacity = capacity;
-  }
-
-  void start(long number) {
-    Threads.daemon("questdb-sf-handler-" + number, this::run).start();
-  }
-
-  /** Whether this belongs to the given Spark application. A JVM may run several in sequence. */
-  boolean belongsTo(String other) {
-    return application.equals(other);
-  }
-
-  boolean wants(SfEvent event) {
-    return !errorsOnly || event.kind() == SfEvent.Kind.ERROR;
-  }
-
-  /** Puts an event into the queue; never waits. */
-  void offer(SfEvent event, OutcomeCounter outcome) {
-    Queued lost = null;
-    synchronized (this) {
-      if (removed) {
-        return;
-      }
-      if (queue.size() >= capacity) {
-        lost = queue.removeFirst();
-        dropped++;
-      }
-      queue.addLast(new Queued(event, outcome));
-      notifyAll();
-    }
-    if (lost != null) {
-      lost.outcome().add(0, 1);
-    }
-  }
-
-  private void run() {
-    for (Queued next = next(); next != null; next = next()) {
-      try {
-        handler.onEvent(next.event());
-        count(null);
-        next.outcome().add(1, 0);
-      } catch (Throwable thrown) {
-        // Whatever a handler does, the next event must still be delivered.
-        count(thrown);
-      }
-    }
-  }
-
-  private synchronized Queued next() {
-    while (queue.isEmpty() && !removed) {
-      try {
-        wait();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return null;
-      }
-    }
-    return removed ? null : queue.removeFirst();
-  }
-
-  private synchronized void count(Throwable thrown) {
-    if (thrown == null) {
-      delivered++;
-      return;
-    }
-    if (failed++ == 0) {
-      WarningLog.warn(
-          LOG,
-          WarningCode.HANDLER_FAILED,
-          "An event handler threw an exception; it will still receive later events.",
-          thrown);
-    }
-    lastFailure = thrown.toString();
+  SfRegistration(HandlerQueue queue) {
+    this.queue = queue;
   }
 
   /** The number of events handled successfully. */
-  public synchronized long delivered() {
-    return delivered;
+  public long delivered() {
+    return queue.delivered();
   }
 
   /** The number of events for which the handler threw or was unreachable. */
-  public synchronized long failed() {
-    return failed;
+  public long failed() {
+    return queue.failed();
   }
 
   /** The number of events dropped because the queue was full. */
-  public synchronized long dropped() {
-    return dropped;
+  public long dropped() {
+    return queue.dropped();
   }
 
   /** The number of queued events. */
-  public synchronized int waiting() {
-    return queue.size();
+  public int waiting() {
+    return queue.waiting();
   }
 
   /** The handler's last exception as text, or null. */
-  public synchronized String lastFailure() {
-    return lastFailure;
+  public String lastFailure() {
+    return queue.lastFailure();
   }
 
   /** Unregisters the handler and drops queued events. Does not wait for a call in progress. */
   public void remove() {
-    onRemove.accept(this);
-    synchronized (this) {
-      removed = true;
-      queue.clear();
-      notifyAll();
-    }
+    queue.remove();
   }
 
   @Override

@@ -40,7 +40,7 @@ final class CachedDeletes {
 
   private static LogicalPlan renamed(LogicalPlan node, UnaryOperator<Identifier> change) {
     if (node instanceof DataSourceV2Relation relation
-        && PlanRule.tableOf(node).isPresent()
+        && Targets.tableOf(node).isPresent()
         && relation.identifier().isDefined()) {
       Option<Identifier> name = relation.identifier();
       return Trees.replacing(node, name, Option.apply(change.apply(name.get())));

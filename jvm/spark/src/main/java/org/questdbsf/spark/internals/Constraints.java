@@ -22,7 +22,7 @@ public final class Constraints {
   public static Set<TableCatalogCapability> capabilities() {
     return Stream.of(TableCatalogCapability.values())
         .filter(one -> one.name().equals("SUPPORT_TABLE_CONSTRAINT"))
-        .filter(one -> Hook.STATEMENT.run(() -> PlanLookup.running(SparkSession.active())))
+        .filter(one -> Hook.STATEMENT.run(() -> Sessions.running(SparkSession.active())))
         .collect(Collectors.toSet());
   }
 
@@ -42,7 +42,7 @@ public final class Constraints {
   }
 
   private static List<String> findPrimaryKey() throws ReflectiveOperationException {
-    QueryExecution running = PlanLookup.running(SparkSession.active());
+    QueryExecution running = Sessions.running(SparkSession.active());
     if (running == null || !Scala.has(running.analyzed(), "tableSpec")) {
       return List.of();
     }

@@ -71,7 +71,7 @@ public final class CurrentSchema {
     Option<SparkSession> active = SparkSession.getActiveSession();
     if (active.isDefined()
         && Streams.current(active.get()) == null
-        && !Hook.EXTENSION.attempt(() -> SessionRules.areIn(active.get())).orElse(false)) {
+        && !Hook.EXTENSION.attempt(() -> ExtendedSessions.include(active.get())).orElse(false)) {
       listenTo(active.get());
     }
   }

@@ -75,7 +75,7 @@ final class KeptIdsRule {
   }
 
   static LogicalPlan apply(SparkSession session, LogicalPlan plan) {
-    WriteTarget target = PlanRule.targetOf(plan).orElse(null);
+    WriteTarget target = Targets.targetOf(plan).orElse(null);
     if (target == null
         || (plan instanceof AppendData && !target.replacesTable())
         || !plan.resolved()) {
@@ -163,7 +163,7 @@ final class KeptIdsRule {
       Expression condition =
           write instanceof OverwriteByExpression overwrite
               ? Trees.mapUp(
-                  Trees.mapUp(overwrite.deleteExpr(), PlanRule::inlined), KeptIdsRule::byName)
+                  Trees.mapUp(overwrite.deleteExpr(), Trees::inlined), KeptIdsRule::byName)
               : Plans.truth(true);
       for (var option : Scala.texts(Plans.call(write, "writeOptions")).entrySet()) {
         if (option.getKey().replace("_", "").equalsIgnoreCase("replaceWhere")) {

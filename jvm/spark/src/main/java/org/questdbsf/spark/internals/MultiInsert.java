@@ -15,7 +15,7 @@ final class MultiInsert {
 
   static boolean is(LogicalPlan plan) {
     return plan instanceof Union
-        && inserts(plan).stream().anyMatch(insert -> PlanRule.targetOf(insert).isPresent());
+        && inserts(plan).stream().anyMatch(insert -> Targets.targetOf(insert).isPresent());
   }
 
   private static List<LogicalPlan> inserts(LogicalPlan union) {
@@ -57,7 +57,7 @@ final class MultiInsert {
   }
 
   private static boolean isReadByAnother(int at, List<LogicalPlan> inserts) {
-    return PlanRule.targetOf(inserts.get(at))
+    return Targets.targetOf(inserts.get(at))
         .filter(table ->
             IntStream.range(0, inserts.size())
                 .anyMatch(i ->
@@ -66,7 +66,7 @@ final class MultiInsert {
   }
 
   private static RuntimeException refusal(LogicalPlan insert) {
-    WriteTarget table = PlanRule.targetOf(insert).orElseThrow();
+    WriteTarget table = Targets.targetOf(insert).orElseThrow();
     return table.unsupported(
         ("Cannot run this multi-insert: one insert could read the rows that another has written to"
              + " %s. Nothing was written. Insert into that table last and only once, with UNION ALL"

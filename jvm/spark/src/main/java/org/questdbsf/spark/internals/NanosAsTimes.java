@@ -64,7 +64,7 @@ final class NanosAsTimes {
     for (Expression expression : Trees.expressions(node)) {
       if (expression.resolved()
           && Trees.exists(expression, part -> isNanos(part) || needsTime(part))) {
-        check(Trees.mapUp(expression, PlanRule::inlined), nanos, plan);
+        check(Trees.mapUp(expression, Trees::inlined), nanos, plan);
       }
     }
   }

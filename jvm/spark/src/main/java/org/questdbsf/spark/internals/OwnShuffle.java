@@ -58,7 +58,7 @@ public final class OwnShuffle {
         Stream.of(ShuffleDependency.class.getDeclaredFields())
             .filter(field -> field.getName().endsWith(COMPARES))
             .findFirst();
-    QueryExecution write = compares.isEmpty() ? null : PlanLookup.running(session);
+    QueryExecution write = compares.isEmpty() ? null : Sessions.running(session);
     ShuffleExchangeExec shuffle = write == null ? null : lastShuffle(input(write.executedPlan()));
     if (shuffle == null
         || !(keys == null ? isGathering(shuffle) : areStable(session, write.analyzed(), keys))) {

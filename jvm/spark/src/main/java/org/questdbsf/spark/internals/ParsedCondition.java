@@ -87,7 +87,7 @@ public record ParsedCondition(
           "replaceWhere cannot contain a subquery. Run the subquery first, and list its values with"
               + " IN.");
     }
-    LogicalPlan plain = Trees.mapExpressions(analyzed, PlanRule::inlined);
+    LogicalPlan plain = Trees.mapExpressions(analyzed, Trees::inlined);
     Expression value = valueOf(session.sessionState().optimizer().execute(plain), text);
     return new TimeOperands(column -> column.name().equals(designated)).passable(value);
   }

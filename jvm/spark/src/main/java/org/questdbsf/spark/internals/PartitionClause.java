@@ -32,10 +32,10 @@ public final class PartitionClause {
   private static boolean inWriteTo(WriteTarget table, Predicate<String> test) {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = PlanLookup.running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null
               && Trees.nodes(running.analyzed()).stream()
-                  .filter(node -> PlanRule.targetOf(node).filter(table::equals).isPresent())
+                  .filter(node -> Targets.targetOf(node).filter(table::equals).isPresent())
                   .anyMatch(node -> test.test(textOf(node.origin())));
         })
         .orElse(false);

@@ -49,13 +49,13 @@ public final class PlanLookup {
   }
 
   private static WritePlan ofStatement(SparkSession session, WriteTarget table) {
-    QueryExecution running = running(session);
+    QueryExecution running = Sessions.running(session);
     if (running == null) {
       return null;
     }
     MultiInsert.requireOrdered(running.analyzed());
     return Trees.nodes(running.analyzed()).stream()
-        .filter(node -> PlanRule.targetOf(node).filter(table::equals).isPresent())
+        .filter(node -> Targets.targetOf(node).filter(table::equals).isPresent())
         .map(node -> WritePlan.of(session, (V2WriteCommand) node))
         .reduce(WritePlan::or)
         .orElse(null);
@@ -65,7 +65,7 @@ public final class PlanLookup {
   public static Answer isSql() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running == null
               ? null
               : Answer.of(
@@ -81,7 +81,7 @@ public final class PlanLookup {
   public static boolean isInsertInSql() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null
               && running.analyzed() instanceof V2WriteCommand
               && (running.logical().origin().sqlText().isDefined() || isSql() == Answer.YES);
@@ -93,7 +93,7 @@ public final class PlanLookup {
   public static boolean ignoresExisting() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null
               && running.analyzed() instanceof CreateTableAsSelect create
               && create.ignoreIfExists();
@@ -124,7 +124,7 @@ public final class PlanLookup {
   private static boolean isStatement(Predicate<String> ofKind) {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null && ofKind.test(running.logical().nodeName());
         })
         .orElse(false);
@@ -134,7 +134,7 @@ public final class PlanLookup {
   public static boolean ignoresExistingSchema() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null
               && running.logical() instanceof CreateNamespace create
               && create.ifNotExists();
@@ -145,7 +145,7 @@ public final class PlanLookup {
   /** The reads of this thread's statement, with the filters that Spark has pushed into them. */
   public static Optional<List<QuestDbRead>> scans() {
     return Hook.STATEMENT
-        .attempt(() -> running(SparkSession.active()))
+        .attempt(() -> Sessions.running(SparkSession.active()))
         .flatMap(
             running -> Hook.LINEAGE.attempt(() -> Lineage.ofOptimized(running.optimizedPlan())));
   }
@@ -157,7 +157,7 @@ public final class PlanLookup {
   public static boolean writesNothing() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           if (running == null
               || !Trees.nodes(running.optimizedPlan()).stream().allMatch(PlanLookup::isPlain)) {
             return false;
@@ -187,17 +187,12 @@ public final class PlanLookup {
   public static Optional<BooleanSupplier> whileRunning() {
     return Hook.STATEMENT.attempt(() -> {
       SparkSession session = SparkSession.active();
-      if (running(session) == null) {
+      if (Sessions.running(session) == null) {
         return null;
       }
       long id =
           Long.parseLong(session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY()));
       return () -> SQLExecution.getQueryExecution(id) != null;
     });
-  }
-
-  static QueryExecution running(SparkSession session) {
-    String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
-    return id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
   }
 }

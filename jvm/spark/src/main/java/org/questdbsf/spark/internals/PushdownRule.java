@@ -38,7 +38,6 @@ import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.QuestDbRead.OfScan;
-import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 
 /**
  * Rewrites the parts of a plan that read from QuestDB, just before Spark pushes work to its scans.
@@ -61,11 +60,11 @@ public final class PushdownRule {
 
   /** Spark optimizes each subquery by itself, before it may become a part of the outer joins. */
   static LogicalPlan rewrite(LogicalPlan plan) {
-    if (plan instanceof DeleteFromTable delete) {
-      return removing(plan, delete.child());
+    if (plan instanceof DeleteFromTable) {
+      return plan;
     }
-    if (plan instanceof OverwriteByExpression overwrite) {
-      return removing(Trees.mapChildren(plan, PushdownRule::rewrite), overwrite.table());
+    if (plan instanceof OverwriteByExpression) {
+      return Trees.mapChildren(plan, PushdownRule::rewrite);
     }
     if (plan instanceof Subquery subquery) {
       return rewrite(plan, subquery.correlated());
@@ -84,20 +83,6 @@ public final class PushdownRule {
       return timesOf(aggregate.child()).map(times -> pushed(aggregate, times)).orElse(node);
     }
     return node;
-  }
-
-  /** Lets the condition of a statement that removes rows use functions of the timestamp. */
-  private static LogicalPlan removing(LogicalPlan statement, Object target) {
-    if (!(target instanceof DataSourceV2Relation relation
-        && PlannedTable.unwrap(relation.table()) instanceof QuestDbRead.OfTable table)) {
-      return statement;
-    }
-    TimeOperands times = new TimeOperands(column -> table.isDesignated(column.name()));
-    LogicalPlan ranged =
-        statement.mapExpressions(whole -> Removals.withoutNulls(times.passable(whole), true));
-    Trees.expressions(ranged)
-        .forEach(condition -> Removals.requireTranslatable(condition, relation.table().name()));
-    return ranged;
   }
 
   /** The plan whose rows this one only selects and filters. */

@@ -9,16 +9,43 @@ import org.apache.spark.sql.catalyst.expressions.Literal;
 import org.apache.spark.sql.catalyst.expressions.Not;
 import org.apache.spark.sql.catalyst.expressions.Or;
 import org.apache.spark.sql.catalyst.expressions.SubqueryExpression;
+import org.apache.spark.sql.catalyst.plans.logical.DeleteFromTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.util.V2ExpressionBuilder;
+import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 import org.questdbsf.spark.options.Cures;
 
 /** The extension's help for a DELETE and an overwrite by a condition. */
 final class Removals {
   private Removals() {}
+
+  /** Lets the condition of a statement that removes rows use functions of the timestamp. */
+  static LogicalPlan passable(LogicalPlan plan) {
+    if (plan instanceof DeleteFromTable delete) {
+      return passable(plan, delete.child());
+    }
+    return plan instanceof OverwriteByExpression overwrite
+        ? passable(plan, overwrite.table())
+        : plan;
+  }
+
+  private static LogicalPlan passable(LogicalPlan statement, Object target) {
+    if (!(target instanceof DataSourceV2Relation relation
+        && PlannedTable.unwrap(relation.table()) instanceof QuestDbRead.OfTable table)) {
+      return statement;
+    }
+    TimeOperands times = new TimeOperands(column -> table.isDesignated(column.name()));
+    LogicalPlan ranged =
+        statement.mapExpressions(whole -> withoutNulls(times.passable(whole), true));
+    Trees.expressions(ranged)
+        .forEach(condition -> requireTranslatable(condition, relation.table().name()));
+    return ranged;
+  }
 
   /**
    * Spark pads CHAR(n) columns in a projection of the table, which it cannot plan below a DELETE.
@@ -45,7 +72,7 @@ final class Removals {
   private static LogicalPlan withoutPadding(LogicalPlan node) {
     boolean pads =
         node instanceof Project project
-            && PlanRule.tableOf(project.child()).isPresent()
+            && Targets.tableOf(project.child()).isPresent()
             && names(node).equals(names(project.child()))
             && Trees.expressions(node).stream().allMatch(Removals::isStoredOrPadded);
     return pads ? Trees.children(node).get(0) : Trees.mapChildren(node, Removals::withoutPadding);
@@ -66,7 +93,7 @@ final class Removals {
    *
    * @param truth the value of this part that can make the whole condition true
    */
-  static Expression withoutNulls(Expression part, boolean truth) {
+  private static Expression withoutNulls(Expression part, boolean truth) {
     if (part instanceof And || part instanceof Or || part instanceof Not) {
       return Trees.mapChildren(part, child -> withoutNulls(child, truth != (part instanceof Not)));
     }
@@ -76,7 +103,7 @@ final class Removals {
   }
 
   /** Fails where Spark is about to, with Spark's exception and our advice. */
-  static void requireTranslatable(Expression condition, String table) {
+  private static void requireTranslatable(Expression condition, String table) {
     if (SubqueryExpression.hasSubquery(condition)) {
       return; // Spark's own message is clear
     }

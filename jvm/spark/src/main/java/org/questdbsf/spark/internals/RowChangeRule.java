@@ -45,7 +45,7 @@ final class RowChangeRule {
     }
     LogicalPlan target = Trees.children(statement).get(0);
     Optional<WriteTarget> table =
-        Trees.nodes(target).stream().flatMap(node -> PlanRule.tableOf(node).stream()).findAny();
+        Trees.nodes(target).stream().flatMap(node -> Targets.tableOf(node).stream()).findAny();
     if (table.isEmpty()) {
       return plan;
     }

@@ -1,29 +1,20 @@
 package org.questdbsf.spark.internals;
 
-import java.util.Collections;
-import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.function.UnaryOperator;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
 
 /** The rules that the extension adds to a session. */
 final class SessionRules {
-  /** Spark may meet the extension twice: in its settings, and in the jar's service file. */
-  private static final PerContext<Set<Object>> EXTENDED =
-      PerContext.of(
-          () -> Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>())));
 
   private SessionRules() {}
 
   static void addTo(SparkSessionExtensions extensions) {
-    if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
+    if (ExtendedSessions.add(extensions)) {
       // Spark builds the rules later, outside any hook, so one is built here as a trial.
-      Guarded pushdown = new Guarded(Hook.PUSHDOWN, plan -> PushdownRule.rewrite(plan));
+      Guarded pushdown =
+          new Guarded(Hook.PUSHDOWN, plan -> Removals.passable(PushdownRule.rewrite(plan)));
       extensions.injectResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> RowChangeRule.apply(session, plan)));
       extensions.injectResolutionRule(
@@ -43,11 +34,6 @@ final class SessionRules {
       extensions.injectPreCBORule(session -> pushdown);
       keepCurrentSchema(extensions);
     }
-  }
-
-  /** Whether a session has these rules. */
-  static boolean areIn(SparkSession session) throws ReflectiveOperationException {
-    return EXTENDED.in(EngineContext.shared()).contains(Scala.call(session, "extensions"));
   }
 
   /** Only the parser is built at the moment when Spark copies a session. It stays as it is. */

@@ -15,6 +15,8 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.execution.CacheManager;
+import org.apache.spark.sql.execution.QueryExecution;
+import org.apache.spark.sql.execution.SQLExecution;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.storage.BlockManagerId;
 import scala.Function0;
@@ -175,5 +177,10 @@ public final class Sessions {
                       BlockManagerId::executorId, BlockManagerId::host, (one, same) -> one));
         })
         .orElse(Map.of());
+  }
+
+  static QueryExecution running(SparkSession session) {
+    String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+    return id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
   }
 }

@@ -73,7 +73,7 @@ public final class Streams {
   private static List<Object> originsOfLeaves(SparkSession session)
       throws ReflectiveOperationException {
     List<Object> origins = new ArrayList<>();
-    QueryExecution running = PlanLookup.running(session);
+    QueryExecution running = Sessions.running(session);
     if (running != null) {
       for (LogicalPlan node : Trees.nodes(running.analyzed())) {
         if (node.nodeName().equals("LogicalRDD")) {

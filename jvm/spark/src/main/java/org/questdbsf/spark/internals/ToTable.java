@@ -29,8 +29,7 @@ public final class ToTable {
   public static boolean isOutsideStatement() {
     return Hook.STATEMENT
         .attempt(() ->
-            QueryPlanningTracker.get().isEmpty()
-                && PlanLookup.running(SparkSession.active()) == null)
+            QueryPlanningTracker.get().isEmpty() && Sessions.running(SparkSession.active()) == null)
         .orElse(false);
   }
 
@@ -38,7 +37,7 @@ public final class ToTable {
   public static boolean isCreateWithoutSql() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = PlanLookup.running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null
               && running.logical() instanceof CreateTable create
               && !create.ignoreIfExists()

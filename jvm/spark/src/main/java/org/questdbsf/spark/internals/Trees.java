@@ -101,4 +101,24 @@ final class Trees {
       throw new LinkageError(e.toString(), e);
     }
   }
+
+  /**
+   * Spark 4 computes the value of a BETWEEN once, in a projection that it cannot plan below a
+   * DELETE. This puts that value back where it is used.
+   */
+  static Expression inlined(Expression part) {
+    List<Expression> children = children(part);
+    if (isA(part, "Between")) {
+      return children.get(0);
+    }
+    if (!isA(part, "With") || children.size() != 2) {
+      return part;
+    }
+    Expression value = children(children.get(1)).get(0);
+    return mapUp(children.get(0), use -> isA(use, "CommonExpressionRef") ? value : use);
+  }
+
+  private static boolean isA(Expression part, String name) {
+    return part.nodeName().equals(name); // Spark 3.5 lacks the classes
+  }
 }

@@ -14,7 +14,7 @@ public final class ViewInserts {
   public static boolean isDefiningView() {
     return Hook.STATEMENT
         .attempt(() -> {
-          QueryExecution running = PlanLookup.running(SparkSession.active());
+          QueryExecution running = Sessions.running(SparkSession.active());
           return running != null && running.logical().nodeName().equals("CreateTempViewUsing");
         })
         .orElse(false);

@@ -23,11 +23,12 @@ public final class AfterStop {
    * rows to be sent. Releases the slots only if rows remain and none of their servers answers.
    */
   public static void releaseSlots(LanePools pools) throws InterruptedException {
-    if (pools.waitingRunsIfAllAdoptable().isEmpty()) {
+    SlotLogs logs = SlotLogs.of(pools);
+    if (logs.waitingRunsIfAllAdoptable().isEmpty()) {
       return;
     }
     pools.drainAtExit();
-    List<LaneSettings> waiting = pools.waitingRunsIfAllAdoptable();
+    List<LaneSettings> waiting = logs.waitingRunsIfAllAdoptable();
     if (waiting.isEmpty()) {
       return;
     }
@@ -38,7 +39,7 @@ public final class AfterStop {
         return;
       }
     }
-    List<LaneSettings> runsWithAdopter = pools.adopterSettings();
+    List<LaneSettings> runsWithAdopter = logs.adopterSettings();
     pools.closeLanes();
     runsWithAdopter.forEach(run -> adoptLater(pools, run));
   }
@@ -49,7 +50,7 @@ public final class AfterStop {
         () -> {
           try {
             awaitServer(pools, run);
-            pools.startAdopter(run);
+            pools.getOrCreatePool(run); // a new pool starts its adopter
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }

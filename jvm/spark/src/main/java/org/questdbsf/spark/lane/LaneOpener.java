@@ -1,20 +1,15 @@
 package org.questdbsf.spark.lane;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.ObjLongConsumer;
-import java.util.function.Predicate;
-import javax.annotation.Nullable;
 import org.questdbsf.admission.KnownTables;
 import org.questdbsf.admission.Receipts;
 import org.questdbsf.admission.SuspendedTables;
@@ -27,37 +22,27 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.order.SlotOrder;
-import org.questdbsf.orphan.Drainer;
 import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
-import org.questdbsf.slot.dir.FreeSlot;
-import org.questdbsf.slot.dir.Slot;
-import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentBudget;
-import org.questdbsf.spark.plan.DuplicateWarning;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.report.RowRange;
-import org.questdbsf.status.ErrorReceiver;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.status.SenderState.Kind;
 import org.slf4j.Logger;
 
 /**
  * Opens new {@linkplain org.questdbsf.spark lanes} for one pool, and waits if there is no space for
- * them. A lane on disk takes the first slot that is free and empty. Several tasks may open lanes at
- * once.
+ * them. Several tasks may open lanes at once.
  *
  * <p>The budget is the number of bytes that the logs may hold together ({@code
  * sf_max_total_bytes}). Other pools may share it. A pool may serve several runs.
  */
-final class LaneOpener {
+public final class LaneOpener {
   private static final Logger LOG = EscapingLogger.of(LaneOpener.class);
 
   /** The budget is polled, because a lane that becomes idle frees no space and so wakes nobody. */
@@ -68,8 +53,6 @@ final class LaneOpener {
   // A PerContext holds one value for each engine.
   private static final PerContext<AtomicLong> LAST_WARNING =
       PerContext.with(engine -> new AtomicLong(engine.clock().nanoTime() - WARN_NANOS));
-  private static final PerContext<AtomicInteger> MEMORY_LANE_NUMBERS =
-      PerContext.of(AtomicInteger::new);
 
   /** The task was interrupted while a worker thread opened its lane. The worker carries on. */
   static final class AbandonedException extends RuntimeException {
@@ -80,12 +63,6 @@ final class LaneOpener {
     }
   }
 
-  @FunctionalInterface
-  interface ErrorListener {
-    /** Called on a thread of the engine; {@code slot} is the directory, or the lane's name. */
-    void onError(SenderError error, String slot, RowRange rows);
-  }
-
   /** Frees a part of a budget. */
   @FunctionalInterface
   interface IdleLanes {
@@ -94,42 +71,36 @@ final class LaneOpener {
   }
 
   /**
-   * What all pools of an executor share. The opener itself does not use the last two components.
+   * What all pools of an executor share.
    *
    * @param engine supplies the clock and the other surroundings of all senders
    * @param housekeeper has the worker threads that open slots
    * @param deadLetters saves dropped rows to files
    * @param connections has the limits that follow from {@code max_connections}
-   * @param anyAdopterSends whether a background sender delivers an abandoned slot
-   * @param orders the executor-wide registry from which a pool derives {@link PoolServices#orders}
    */
-  record Shared(
+  public record Shared(
       EngineContext engine,
       Housekeeper housekeeper,
       IdleLanes idleLanes,
       FrameDeadLetters deadLetters,
-      ConnectionBudgets connections,
-      Predicate<SlotInfo> anyAdopterSends,
-      OrderKeepers orders) {}
+      ConnectionBudgets connections) {}
 
   /**
    * What all lanes of one pool share.
    *
    * @param suspended records the tables that the server has suspended
    * @param receipts records the transactions that the server has acknowledged
-   * @param orders gives a slot its {@link SlotOrder}, which makes the slot's rows wait for earlier
-   *     batches in other slots
    */
   record PoolServices(
-      ErrorListener errors,
+      LaneDraft.ErrorListener errors,
       SuspendedTables suspended,
       Receipts receipts,
-      Drainer.Orders orders,
       Consumer<Warning> warnings) {}
 
   private final Shared shared;
   private final LaneSettings settings;
   private final SenderConfig config;
+  private final LaneLog log;
   private final SegmentBudget budget;
   private final PoolServices services;
   private final EngineContext engine;
@@ -147,7 +118,6 @@ final class LaneOpener {
   private volatile long runBegan;
 
   private volatile boolean secretsResolved;
-  @Nullable private volatile String diskId;
 
   /** The tasks that have found the disk full, until their {@link #open} ends. */
   private final Map<Thread, SenderState> waitingForDisk = new ConcurrentHashMap<>();
@@ -156,12 +126,14 @@ final class LaneOpener {
       Shared shared,
       LaneSettings settings,
       SenderConfig config,
+      LaneLog log,
       SegmentBudget budget,
       PoolServices services) {
     this.shared = shared;
     this.engine = shared.engine();
     this.settings = settings;
     this.config = config;
+    this.log = log;
     this.budget = budget;
     this.services = services;
   }
@@ -186,12 +158,6 @@ final class LaneOpener {
       lastRunWithDriverWait = run;
       outages.waitedInVain(millis, engine.clock());
     }
-  }
-
-  /** Identifies the disk of {@code sf_dir}, as of the last opened slot; null if it is unknown. */
-  @Nullable
-  String diskId() {
-    return diskId;
   }
 
   boolean uses(SegmentBudget other) {
@@ -228,7 +194,7 @@ final class LaneOpener {
       throws InterruptedException {
     while (true) {
       try {
-        return config.sfDir().isPresent() ? openOnWorker(onAbandonedResult) : openInLogContext();
+        return log.isOnDisk() ? openOnWorker(onAbandonedResult) : openInLogContext();
       } catch (SfException e) {
         if (e.code() == ErrorCode.DISK_FULL) {
           waitingForDisk.putIfAbsent(Thread.currentThread(), diskFullState(e));
@@ -297,8 +263,8 @@ final class LaneOpener {
     // The send loop inherits this log context. Batch writes share lanes, so their context has no
     // query id.
     String query = settings.streaming() ? settings.queryId() : null;
-    LogContext log = LogContext.ofQuery(query, settings.forUser(settings.plan().table()));
-    try (var scope = log.ignoring(settings.options().ignoredWarnings()).open()) {
+    LogContext context = LogContext.ofQuery(query, settings.forUser(settings.plan().table()));
+    try (var scope = context.ignoring(settings.options().ignoredWarnings()).open()) {
       return openLane();
     }
   }
@@ -330,8 +296,7 @@ final class LaneOpener {
 
   private Lane openLane() throws InterruptedException {
     TableCheck check = newTableCheck();
-    // An error names only its frame, so this index remembers which rows of which task each frame
-    // holds.
+
     FrameRows frameRows = new FrameRows();
     SenderBuilder builder =
         Sender.builder(config)
@@ -344,64 +309,7 @@ final class LaneOpener {
     if (sink != null) {
       builder.deadLetters(StagingWriter.forUser(sink, frameRows));
     }
-    if (config.sfDir().isEmpty()) {
-      return openInMemory(builder, check, frameRows);
-    }
-    return openInSlot(builder, check, frameRows);
-  }
-
-  private Lane openInMemory(SenderBuilder builder, TableCheck check, FrameRows frameRows)
-      throws InterruptedException {
-    String name = "lane-" + MEMORY_LANE_NUMBERS.in(engine).incrementAndGet();
-    Map<String, Long> repeated = new ConcurrentHashMap<>();
-    ObjLongConsumer<String> count = (table, rows) -> repeated.merge(table, rows, Long::sum);
-    builder.name(name).errorHandler(receiver(name, frameRows, count));
-    return new Lane(
-        builder.build(),
-        check,
-        /* diskSlot= */ null,
-        /* order= */ null,
-        frameRows,
-        repeated,
-        Lane.nextRisingId(engine));
-  }
-
-  private Lane openInSlot(SenderBuilder builder, TableCheck check, FrameRows frameRows)
-      throws InterruptedException {
-    Path sfDir = config.sfDir().orElseThrow();
-    String prefix = settings.options().slotPrefix(config.senderId());
-    Slot slot = FreeSlot.open(sfDir, prefix, config.ringSettings(), budget, engine);
-    diskId = DiskId.of(sfDir);
-    String directory = slot.directory().toString();
-    builder.errorHandler(receiver(directory, frameRows, this::warnOfDuplicates));
-    SlotOrder order = settings.needsOrder() ? services.orders().of(slot) : null;
-    if (order != null) {
-      builder.order(order);
-    }
-    builder.openedSlot(slot);
-    // The slot records where its rows must go, in case a later process has to send them.
-    var serversAndTables = SlotTargets.of(config, check.required());
-    Sender sender = builder.target(serversAndTables).build();
-    return new Lane(sender, check, slot, order, frameRows, Map.of(), Lane.nextRisingId(engine));
-  }
-
-  private void warnOfDuplicates(String table, long rows) {
-    services.warnings().accept(DuplicateWarning.ofLostConnection(table, rows, settings));
-  }
-
-  private ErrorReceiver receiver(
-      String slot, FrameRows frameRows, ObjLongConsumer<String> onDuplicates) {
-    return new ErrorReceiver() {
-      @Override
-      public void onError(SenderError error) {
-        RowRange rows = frameRows.find(error.fromFsn()).orElse(RowRange.UNKNOWN);
-        services.errors().onError(error, slot, rows);
-      }
-
-      @Override
-      public void onPossibleDuplicates(String table, long rows) {
-        onDuplicates.accept(table, rows);
-      }
-    };
+    return log.open(
+        new LaneDraft(builder, check, frameRows, budget, services.errors(), services.warnings()));
   }
 }

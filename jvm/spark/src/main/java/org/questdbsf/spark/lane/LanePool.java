@@ -31,12 +31,10 @@ final class LanePool {
   private static final long LANE_IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long POOL_UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private final boolean onDisk;
   private final int maxLanes;
-  private final boolean hasAdopter;
   private final LaneOpener opener;
   private final PoolHistory history;
-  private final SlotWatch slotWatch;
+  private final LaneLog log;
   private final Housekeeper housekeeper;
   private final Clock clock;
 
@@ -67,28 +65,14 @@ final class LanePool {
 
   private long lastUsed;
 
-  /**
-   * Creates an empty pool.
-   *
-   * @param hasAdopter whether a background sender, the adopter, sends what closed lanes leave in
-   *     their slots
-   */
   LanePool(
-      LaneOpener.Shared shared,
-      LaneOpener opener,
-      PoolHistory history,
-      SlotWatch slotWatch,
-      int maxLanes,
-      boolean onDisk,
-      boolean hasAdopter) {
+      LaneOpener.Shared shared, LaneOpener opener, PoolHistory history, LaneLog log, int maxLanes) {
     this.housekeeper = shared.housekeeper();
     this.clock = shared.engine().clock();
     this.opener = opener;
     this.history = history;
-    this.slotWatch = slotWatch;
+    this.log = log;
     this.maxLanes = maxLanes;
-    this.onDisk = onDisk;
-    this.hasAdopter = hasAdopter;
     this.lastUsed = clock.nanoTime();
   }
 
@@ -235,7 +219,7 @@ final class LanePool {
   /** Closes a failed lane. On disk its rows were committed, so the failure must be reported. */
   private void closeFailed(Lane lane) {
     SfException error = lane.terminalError();
-    if (onDisk && error != null) {
+    if (log.isOnDisk() && error != null) {
       history.failedOnDisk(lane);
       String message =
           "%s The rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show."
@@ -246,9 +230,9 @@ final class LanePool {
         lane,
         () -> {
           lane.closeFailed();
-          // Let the watch find the slot's error while the lane still counts as closing.
+          // Let the log find the slot's error while the lane still counts as closing.
           // Otherwise the query's health would be "ok" for a moment.
-          slotWatch.scan();
+          log.laneFailed();
         });
   }
 
@@ -277,7 +261,7 @@ final class LanePool {
       closeFailedOrDue(retired, lane -> true);
       // Keep retired lanes from piling up: close the oldest even with unsent frames. The adopter
       // sends their slots, a few at a time.
-      while (hasAdopter && retired.size() > maxLanes) {
+      while (log.backlog().hasSender() && retired.size() > maxLanes) {
         Lane oldest = retired.iterator().next();
         retired.remove(oldest);
         closeAsync(oldest, oldest::close);

@@ -1,31 +1,21 @@
 package org.questdbsf.spark.lane;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
-import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.report.RunId;
@@ -36,7 +26,7 @@ import org.slf4j.Logger;
 /**
  * The root of the sink's state on an executor: creates a pool of {@linkplain org.questdbsf.spark
  * lanes} for each set of write settings, holds what the pools share, and closes what is no longer
- * used. Spark keeps no object from one task to the next, so tasks use {@link #shared}. Thread-safe.
+ * used. Spark keeps no object from one task to the next, so tasks share one instance. Thread-safe.
  *
  * <p>Writes with equal options and schema share a pool, and therefore report the same gauges. Lanes
  * with the same servers and {@code sf_dir} share a {@link SegmentBudget}, which limits the bytes in
@@ -44,16 +34,12 @@ import org.slf4j.Logger;
  */
 public final class LanePools implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(LanePools.class);
-  private static final PerContext<LanePools> SHARED = PerContext.with(LanePools::new);
   private static final long TICK_MILLIS = 1000;
   private static final long PUBLISH_MILLIS = 3000; // between reports to the driver
   private static final long DRAIN_STEP_MILLIS = 20;
-  private static final long SCAN_TIMEOUT_MILLIS = 2000;
-
-  /** Generous, because the driver raises an alarm if it gets no list of a busy host's slots. */
-  private static final long LIST_TIMEOUT_MILLIS = 15_000;
 
   private final EngineContext engine;
+  private boolean isShared;
   private final ReportedPools reported = new ReportedPools();
   private final Reporter reporter;
   private final ReportPublisher publisher;
@@ -65,25 +51,29 @@ public final class LanePools implements AutoCloseable {
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
 
   private final SegmentBudgets budgets = new SegmentBudgets();
-  private final Adopters adopters = new Adopters();
-  private final OrderKeepers orderKeepers;
+  private final LaneOpener.Shared services;
+  private final LaneLogs logs;
   private final PoolUpkeep upkeep;
   private final AtomicBoolean started = new AtomicBoolean();
   private final Thread atExit = new Thread(this::drainAtExit, "questdb-sf-drain-at-exit");
 
   /** Creates an instance without pools or threads. Close it before its engine. */
-  public LanePools(EngineContext engine) {
+  public LanePools(EngineContext engine, LaneLogs.Factory logs) {
     this.engine = engine;
     this.reporter = new Reporter(engine, reported);
     this.publisher = new ReportPublisher(reported, reporter);
-    this.orderKeepers = new OrderKeepers(engine, housekeeper, adopters);
-    this.upkeep = new PoolUpkeep(pools, adopters, reported, publisher, housekeeper, engine);
+    this.upkeep = new PoolUpkeep(pools, reported, publisher, housekeeper);
     this.deadLetters = new FrameDeadLetters(engine.clock());
+    this.services =
+        new LaneOpener.Shared(engine, housekeeper, this::closeIdleLane, deadLetters, connections);
+    this.logs = logs.create(services, upkeep);
   }
 
-  /** The pools of this JVM. They are never closed, but see {@link #closeLanes}. */
-  public static LanePools shared() {
-    return SHARED.in(EngineContext.shared());
+  /** Creates the pools of this JVM. They are never closed, but see {@link #closeLanes}. */
+  public static LanePools toShare(EngineContext engine, LaneLogs.Factory logs) {
+    LanePools pools = new LanePools(engine, logs);
+    pools.isShared = true;
+    return pools;
   }
 
   public ReportedPools reported() {
@@ -98,8 +88,8 @@ public final class LanePools implements AutoCloseable {
     return publisher;
   }
 
-  public OrderKeepers orders() {
-    return orderKeepers;
+  public LaneLogs logs() {
+    return logs;
   }
 
   Housekeeper housekeeper() {
@@ -108,37 +98,6 @@ public final class LanePools implements AutoCloseable {
 
   public Clock clock() {
     return engine.clock();
-  }
-
-  /**
-   * Creates the slot directory as the first task would. If tasks run in this JVM, an unusable
-   * directory is then reported before any task starts. A full disk is left to the tasks, which wait
-   * for space.
-   *
-   * @throws SfException DISK_FAILED, SLOT_FILESYSTEM
-   */
-  public void prepareDisk(SfOptions options) throws InterruptedException {
-    if (!options.commitOn().onDisk()) {
-      return;
-    }
-    Path dir = Path.of(options.get(SfOption.SF_DIR));
-    Callable<Void> prepare =
-        () -> {
-          SlotDirectory.prepare(dir, engine.disk(), engine.warnOnce());
-          return null;
-        };
-    try {
-      housekeeper.call(prepare).get();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof SfException refused) {
-        if (refused.code() == ErrorCode.DISK_FULL) {
-          return;
-        }
-        throw refused;
-      }
-      throw new SfException(
-          ErrorCode.DISK_FAILED, "sf_dir=" + dir + " cannot be used: " + e.getCause(), e);
-    }
   }
 
   /** Takes the budget of connections that came with a task. Call this before the task writes. */
@@ -156,7 +115,7 @@ public final class LanePools implements AutoCloseable {
    * them. The driver sends this view with a task. The settings must have an {@code sf_dir}.
    */
   public void follow(LaneSettings settings, OrderView undeliveredBatches) {
-    getOrCreatePool(settings).order().updateView(undeliveredBatches);
+    getOrCreatePool(settings).log().follow(undeliveredBatches);
   }
 
   /**
@@ -175,19 +134,7 @@ public final class LanePools implements AutoCloseable {
     RunId run = MeteredPool.runIdOf(settings);
     // Prefer the pool that the run has used, so that a look creates no second one.
     MeteredPool pool = reported.poolOf(run).orElseGet(() -> getOrCreatePool(settings));
-    pool.adoptFor(settings);
-    List<SlotStatus> listed = null;
-    try {
-      listed =
-          housekeeper
-              .call(pool.slots()::listAllDirectories)
-              .get(LIST_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-      // scan() stores the counts in the pool, where report() reads them.
-      Callable<Object> countRows = Executors.callable(() -> pool.slots().scan());
-      housekeeper.call(countRows).get(SCAN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("The look at the slots of {} is not complete.", settings, e);
-    }
+    List<SlotStatus> listed = pool.look(settings);
     return reporter.report(run, pool, TaskReport.Output.NONE, listed);
   }
 
@@ -203,11 +150,6 @@ public final class LanePools implements AutoCloseable {
   MeteredPool getOrCreatePool(LaneSettings settings) {
     deadLetters.registerRun(settings); // dropped rows go to the newest run's dead_letter_dir
     return pools.computeIfAbsent(settings.identity(), key -> create(settings));
-  }
-
-  /** Starts a run's adopter again after {@link #closeLanes}. */
-  void startAdopter(LaneSettings run) {
-    getOrCreatePool(run); // a new pool starts its adopter
   }
 
   /** Returns a pool to use instead of a closed pool. */
@@ -234,47 +176,12 @@ public final class LanePools implements AutoCloseable {
     int maxLanes = TaskSlots.lanes(options); // by default, from Spark's task concurrency
     SenderConfig config = settings.senderConfig(maxLanes);
     SegmentBudget budget = budgets.of(config);
-    boolean lanesUseDisk = config.sfDir().isPresent();
-    if (lanesUseDisk) {
-      Path sfDir = config.sfDir().orElseThrow();
-      housekeeper.runAsync(() -> EmptySlots.removeStale(sfDir, settings.senderId(), engine));
-    }
-    boolean hasDirToAdopt = options.isSet(SfOption.SF_DIR); // even if the lanes are in memory
-    Adopter adopter = hasDirToAdopt ? acquireAdopter(settings, maxLanes) : null;
+    LaneLog log = logs.open(settings, config, maxLanes);
     LOG.info("At most {} pooled writers (max_lanes) to {}: {}", maxLanes, options.target(), config);
-    var services =
-        new LaneOpener.Shared(
-            engine,
-            housekeeper,
-            this::closeIdleLane,
-            deadLetters,
-            connections,
-            adopters::sends,
-            orderKeepers);
     Consumer<MeteredPool> publish = pool -> publisher.publish(pool.lastRun(), pool);
-    var pool = new MeteredPool(services, settings, config, budget, adopter, publish);
+    var pool = new MeteredPool(services, settings, config, budget, log, publish);
     reported.add(pool);
     return pool;
-  }
-
-  /** Finds or starts the adopter for a new pool; null with {@code drain_orphans=off}. */
-  private Adopter acquireAdopter(LaneSettings settings, int maxLanes) {
-    if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
-      return null;
-    }
-    SenderConfig config = SenderSettings.ofAdopter(settings, maxLanes);
-    Runnable publish = () -> housekeeper.soon(publisher::publishAll);
-    return adopters.acquire(
-        config,
-        () ->
-            new Adopter(
-                engine,
-                settings,
-                config,
-                deadLetters.ofAdopter(settings, engine),
-                connections.of(settings),
-                orderKeepers,
-                publish));
   }
 
   /** Closes one idle lane of any pool to free bytes of this budget; false if there is none. */
@@ -292,8 +199,8 @@ public final class LanePools implements AutoCloseable {
    * periodic checks of slots. Never waits.
    */
   void tick() {
-    upkeep.tick();
-    orderKeepers.tick();
+    logs.deleteEmpty(upkeep.tick());
+    logs.tick();
     reporter.evict();
   }
 
@@ -312,26 +219,6 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
-  /**
-   * The runs that still have rows to send. Empty if any of them keeps its rows in memory or has no
-   * adopter, since nobody would send those rows after {@link #closeLanes}.
-   */
-  List<LaneSettings> waitingRunsIfAllAdoptable() {
-    List<MeteredPool> waiting = pools.values().stream().filter(MeteredPool::isSending).toList();
-    boolean allAdoptable =
-        waiting.stream()
-            .allMatch(pool -> pool.adopter() != null && pool.options().commitOn().onDisk());
-    if (!allAdoptable) {
-      return List.of();
-    }
-    return waiting.stream().map(pool -> pool.adopter().newestSettings()).toList();
-  }
-
-  /** For each adopter, the settings with which {@link #startAdopter} starts it again. */
-  List<LaneSettings> adopterSettings() {
-    return adopters.runs();
-  }
-
   /** Whether a pool has rows to send and is within its own {@code drain_on_stop_millis}. */
   boolean isDraining(long stoppedAtNanos) {
     long millis = TimeUnit.NANOSECONDS.toMillis(clock().nanoTime() - stoppedAtNanos);
@@ -346,7 +233,7 @@ public final class LanePools implements AutoCloseable {
    */
   public synchronized void closeLanes() {
     // Adopters first, or they would take over the slots of the lanes.
-    adopters.takeAll().forEach(Adopter::close);
+    logs.stopSenders();
     Map<String, MeteredPool> open = Map.copyOf(pools);
     // Begin closing all pools before waiting for any, because a lane that is being opened may need
     // another pool's budget.
@@ -365,7 +252,7 @@ public final class LanePools implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (this == shared()) {
+    if (isShared) {
       throw new IllegalStateException("the shared pools cannot be closed; use closeLanes()");
     }
     closeLanes();

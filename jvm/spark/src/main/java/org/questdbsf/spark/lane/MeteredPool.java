@@ -13,7 +13,6 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
@@ -27,12 +26,11 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SlotStatus;
 import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.status.SenderState;
-import org.questdbsf.target.SlotTarget;
 
 /**
- * Sets up a {@link LanePool}, and gathers all that the driver is told about it and its {@linkplain
- * org.questdbsf.spark adopter}: counters, gauges, health and events. It also lends the lanes to
- * tasks, and decides when the pool may close. Thread-safe.
+ * Sets up a {@link LanePool}, and gathers all that the driver is told about it and its {@link
+ * Backlog}: counters, gauges, health and events. It also lends the lanes to tasks, and decides when
+ * the pool may close. Thread-safe.
  *
  * <p>A slot is halted if an error has stopped its delivery, and failed if that error needs an
  * operator.
@@ -48,20 +46,15 @@ final class MeteredPool {
   /** The settings of the run that created the pool. */
   private final LaneSettings creatorSettings;
 
-  /** Null without {@code sf_dir}, or with {@code drain_orphans=off}. Pools may share an adopter. */
-  @Nullable private final Adopter adopter;
+  private final LaneLog log;
+  private final Backlog backlog;
 
   private final LaneOpener opener;
   private final LanePool lanes;
-  private final UpdateModeGuard updateModeGuard;
   private final PoolHistory history = new PoolHistory(); // counts and last states of closed lanes
-  private final SlotWatch slotWatch; // scans sf_dir for slots with rows
   private final PoolHealth health;
   private final SuspendedTables suspendedTables;
   private final Receipts receipts;
-
-  /** Makes rows on disk wait for those of earlier batches; null without {@code sf_dir}. */
-  @Nullable private final OrderKeeper orderKeeper;
 
   private final EventQueue<SfEvent> events = new EventQueue<>();
 
@@ -81,44 +74,25 @@ final class MeteredPool {
       LaneSettings creatorSettings,
       SenderConfig config,
       SegmentBudget budget,
-      @Nullable Adopter adopter,
+      LaneLog log,
       Consumer<MeteredPool> sendReport) {
     this.clock = shared.engine().clock();
     this.housekeeper = shared.housekeeper();
     this.sendReport = sendReport;
     this.creatorSettings = creatorSettings;
-    this.adopter = adopter;
+    this.log = log;
+    this.backlog = log.backlog();
     directReportsTo(creatorSettings);
 
     this.suspendedTables =
-        adopter == null ? new SuspendedTables(this::reportSuspension) : adopter.suspended();
-    this.receipts = adopter == null ? new Receipts() : adopter.receipts();
-    boolean hasSfDir = creatorSettings.options().isSet(SfOption.SF_DIR);
-    this.orderKeeper =
-        hasSfDir ? shared.orders().of(creatorSettings, creatorSettings.senderId()) : null;
-    this.opener = new LaneOpener(shared, creatorSettings, config, budget, servicesForLanes());
-
+        backlog.suspended().orElseGet(() -> new SuspendedTables(this::reportSuspension));
+    this.receipts = backlog.receipts().orElseGet(Receipts::new);
+    var services =
+        new LaneOpener.PoolServices(this::reportError, suspendedTables, receipts, this::warn);
+    this.opener = new LaneOpener(shared, creatorSettings, config, log, budget, services);
     int maxLanes = TaskSlots.lanes(creatorSettings.options());
-    this.slotWatch =
-        new SlotWatch(shared.engine(), creatorSettings, adopter, shared.anyAdopterSends());
-    SlotWatch.scanSoon(List.of(slotWatch), shared.housekeeper());
-    this.lanes =
-        new LanePool(
-            shared, opener, history, slotWatch, maxLanes, lanesUseSlots(), adopter != null);
-    this.health = new PoolHealth(clock, creatorSettings, lanes, opener, slotWatch, adopter);
-
-    SlotTarget target = SlotTargets.of(config, List.of());
-    this.updateModeGuard =
-        new UpdateModeGuard(creatorSettings, target, shared.housekeeper(), shared.engine());
-  }
-
-  private LaneOpener.PoolServices servicesForLanes() {
-    return new LaneOpener.PoolServices(
-        this::reportError,
-        suspendedTables,
-        receipts,
-        slot -> orderKeeper.orderOf(slot, this::warn), // not null: a slot implies an sf_dir
-        this::warn);
+    this.lanes = new LanePool(shared, opener, history, log, maxLanes);
+    this.health = new PoolHealth(clock, creatorSettings, lanes, opener, log);
   }
 
   private void reportError(SenderError error, String slot, RowRange rows) {
@@ -150,14 +124,8 @@ final class MeteredPool {
   /** Borrows a lane for a task, waiting if all are in use. Returns null if the pool has closed. */
   @Nullable
   Lane borrow(LaneSettings taskSettings) throws InterruptedException {
-    updateModeGuard.check(); // refuses updates by key while older rows wait on disk
+    log.taskBegins(taskSettings);
     opener.usedBy(taskSettings.run()); // new lanes must not trust an earlier run's table checks
-    if (adopter != null) {
-      adopter.usedBy(taskSettings); // applies a new run's options to the adopted slots
-    }
-    if (taskSettings.needsOrder()) {
-      orderKeeper.taskBegins(); // not null: only rows in sf_dir need an order
-    }
     Lane lane = lanes.borrow();
     if (lane != null) {
       directReportsTo(taskSettings);
@@ -165,15 +133,13 @@ final class MeteredPool {
     return lane;
   }
 
-  /** Gives the pool to a run that has no task yet, and has the adopter look for its slots. */
-  void adoptFor(LaneSettings runSettings) {
+  /** Gives the pool to a run that has no task yet, and returns {@link Backlog#look}. */
+  @Nullable
+  List<SlotStatus> look(LaneSettings runSettings) throws InterruptedException {
     if (runSettings.run() >= lastRun.number()) {
       directReportsTo(runSettings);
     }
-    if (adopter != null) {
-      adopter.usedBy(runSettings);
-      adopter.scanNow();
-    }
+    return backlog.look(runSettings);
   }
 
   /**
@@ -186,9 +152,7 @@ final class MeteredPool {
   private void directReportsTo(LaneSettings runSettings) {
     lastRunSettings = runSettings;
     lastRun = runIdOf(runSettings);
-    if (adopter != null) {
-      adopter.assignTo(this); // only one of the pools that share it may report its counts
-    }
+    backlog.claimCounts();
   }
 
   /** The run that used the pool last, which gets the reports between commits. */
@@ -213,13 +177,12 @@ final class MeteredPool {
     return lanes;
   }
 
-  @Nullable
-  OrderKeeper order() {
-    return orderKeeper;
+  LaneLog log() {
+    return log;
   }
 
-  SlotWatch slots() {
-    return slotWatch;
+  Backlog backlog() {
+    return backlog;
   }
 
   /** The latest transactions that servers have acknowledged. */
@@ -249,20 +212,18 @@ final class MeteredPool {
     return growth;
   }
 
-  /** Removes the queued events: the pool's, then the adopter's, each oldest first. */
+  /** Removes the queued events: the pool's, then the backlog's, each oldest first. */
   List<SfEvent> takeEvents() {
     List<SfEvent> taken = new ArrayList<>(events.take());
-    if (adopter != null) {
-      taken.addAll(adopter.takeEvents(lastRun.queryId()));
-    }
+    taken.addAll(backlog.takeEvents(lastRun.queryId()));
     return taken;
   }
 
   /**
-   * The counters of all lanes so far. First moves the adopter's new counts into the pool's history.
+   * The counters of all lanes so far. First moves the backlog's new counts into the pool's history.
    */
   MetricValues collectTotals() {
-    MetricValues newCounts = adopter == null ? new MetricValues() : adopter.takeCounts(this);
+    MetricValues newCounts = backlog.takeCounts();
     newCounts.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
     return lanes.withLanesLocked((open, closing) -> {
       MetricValues totals = history.addAndGetCounters(newCounts);
@@ -276,9 +237,7 @@ final class MeteredPool {
     MetricValues gauges = new MetricValues();
     Set<String> suspended = new HashSet<>(); // count a table once, however many lanes see it
     openLanes().forEach(lane -> lane.addGaugesTo(gauges, suspended));
-    if (adopter != null) {
-      adopter.addGaugesTo(this, gauges, suspended);
-    }
+    backlog.addGaugesTo(gauges, suspended);
     gauges.add(SfMetric.SUSPENDED_TABLES, suspended.size());
     gauges.add(SfMetric.STRANDED_SLOTS, countStrandedSlots());
     for (Health state : health()) {
@@ -288,7 +247,7 @@ final class MeteredPool {
   }
 
   private long countStrandedSlots() {
-    List<SlotStatus> slotsWithRows = slotWatch.survey();
+    List<SlotStatus> slotsWithRows = backlog.survey();
     if (slotsWithRows == null) { // before the first scan of sf_dir
       return 0;
     }
@@ -304,13 +263,6 @@ final class MeteredPool {
     return health.states();
   }
 
-  /**
-   * Whether the lanes' own logs are in slots. They may be in memory even with an {@code sf_dir}.
-   */
-  private boolean lanesUseSlots() {
-    return creatorSettings.options().commitOn().onDisk();
-  }
-
   /** The progress of each lane, recently closed lanes included. */
   List<SlotStatus> laneSlots() {
     return lanes.withLanesLocked((open, closing) -> {
@@ -321,48 +273,26 @@ final class MeteredPool {
     });
   }
 
-  /** Identifies the disk of {@code sf_dir} across hosts; null if it is unknown. */
-  @Nullable
-  String diskId() {
-    if (opener.diskId() == null && adopter != null) {
-      return adopter.diskId();
-    }
-    return opener.diskId();
-  }
-
-  /** The slots that the adopter has taken, drained or found empty. */
-  List<SlotStatus> adopted() {
-    return adopter == null ? List.of() : adopter.statuses();
-  }
-
-  @Nullable
-  Adopter adopter() {
-    return adopter;
-  }
-
   /**
    * Whether the driver would miss nothing if this pool closed while it has no lanes.
    *
    * @param canSendReport whether the pool's last report can be sent without a task
    */
   boolean canCloseWithoutLosingReports(boolean canSendReport) {
-    boolean needsLastReport = lanesUseSlots() || adopter != null;
+    boolean needsLastReport = log.isOnDisk() || backlog.hasSender();
     if (needsLastReport && !canSendReport) {
       return false;
     }
-    boolean hasHaltedOrFailedSlots = !slotWatch.health().isOk() || history.failedSlots() != 0;
+    boolean hasHaltedOrFailedSlots = !backlog.halted().isOk() || history.failedSlots() != 0;
     if (hasHaltedOrFailedSlots) {
       return false;
     }
-    return adopter == null || !adopter.hasFoundUnsentRows();
+    return !backlog.hasFoundUnsentRows();
   }
 
   /** Whether rows are unacknowledged in an adopted slot, or in a lane that is not lent. */
   boolean isSending() {
-    if (!lanes.drained()) {
-      return true;
-    }
-    return adopter != null && !adopter.isAtRest();
+    return !lanes.drained() || !backlog.isAtRest();
   }
 
   /**
@@ -373,8 +303,9 @@ final class MeteredPool {
    *     them
    */
   boolean closeIfUnused(boolean tooManyIdlePools) {
-    boolean adopterIsSending = adopter != null && adopter.isDraining();
-    boolean hasRowsToReport = adopterIsSending || (slotWatch.hasRowsOnDisk() && !tooManyIdlePools);
+    List<SlotStatus> withRows = backlog.survey();
+    boolean hasRowsOnDisk = withRows != null && !withRows.isEmpty();
+    boolean hasRowsToReport = backlog.isDraining() || (hasRowsOnDisk && !tooManyIdlePools);
     return lanes.closeIfUnused(hasRowsToReport, tooManyIdlePools);
   }
 }

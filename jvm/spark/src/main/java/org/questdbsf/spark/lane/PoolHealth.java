@@ -2,7 +2,6 @@ package org.questdbsf.spark.lane;
 
 import java.util.ArrayList;
 import java.util.List;
-import javax.annotation.Nullable;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.Health;
@@ -23,46 +22,33 @@ final class PoolHealth {
   private final LanePool lanes;
   private final LaneOpener opener;
 
-  /** Scans the disk for halted slots. */
-  private final SlotWatch slots;
+  private final LaneLog log;
 
-  @Nullable private final Adopter adopter;
-
-  PoolHealth(
-      Clock clock,
-      LaneSettings settings,
-      LanePool lanes,
-      LaneOpener opener,
-      SlotWatch slots,
-      @Nullable Adopter adopter) {
+  PoolHealth(Clock clock, LaneSettings settings, LanePool lanes, LaneOpener opener, LaneLog log) {
     this.clock = clock;
     this.settings = settings;
     this.lanes = lanes;
     this.opener = opener;
-    this.slots = slots;
-    this.adopter = adopter;
+    this.log = log;
   }
 
   /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
   List<Health> states() {
     List<Lane> reporting = lanes.withLanesLocked(this::lanesForHealth);
-    List<Health> states = new ArrayList<>(List.of(slots.health()));
+    List<Health> states = new ArrayList<>(List.of(log.backlog().halted()));
     opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
       SenderState state = lane.sender().state();
       if (!isJustOpened(state)) {
         // forUser() replaces the name of a temporary staging table with that of the user's table.
         String cause = settings.forUser(state.cause());
-        boolean halts = state.kind() == SenderState.Kind.FAILED && lanesUseSlots();
-        states.add(Health.of(state, halts ? SlotWatch.haltedMessage(lane.slot(), cause) : cause));
+        boolean halts = state.kind() == SenderState.Kind.FAILED && log.isOnDisk();
+        states.add(Health.of(state, halts ? Health.halted(lane.slot(), cause) : cause));
       }
     }
-    if (adopter != null) {
-      // These are the adopted slots whose rows do not get through.
-      adopter.hindered().stream()
-          .filter(state -> !isJustOpened(state))
-          .forEach(state -> states.add(Health.of(state, state.cause())));
-    }
+    log.backlog().hindered().stream()
+        .filter(state -> !isJustOpened(state))
+        .forEach(state -> states.add(Health.of(state, state.cause())));
     return states;
   }
 
@@ -73,7 +59,7 @@ final class PoolHealth {
   private List<Lane> lanesForHealth(List<Lane> open, List<Lane> closing) {
     List<Lane> reporting = new ArrayList<>(open);
     for (Lane lane : closing) {
-      if (lane.failed() && lanesUseSlots()) {
+      if (lane.failed() && log.isOnDisk()) {
         reporting.add(lane);
       }
     }
@@ -85,9 +71,5 @@ final class PoolHealth {
     return state.kind() == SenderState.Kind.RECONNECTING
         && state.host() == null
         && clock.now().isBefore(state.since().plusSeconds(FIRST_ATTEMPT_TIMEOUT_SECONDS));
-  }
-
-  private boolean lanesUseSlots() {
-    return settings.options().commitOn().onDisk();
   }
 }

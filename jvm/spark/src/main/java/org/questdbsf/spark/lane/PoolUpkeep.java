@@ -1,24 +1,20 @@
 package org.questdbsf.spark.lane;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.Moves;
+import org.questdbsf.spark.report.SlotStatus;
 
 /**
- * Closes the {@linkplain org.questdbsf.spark lanes}, pools and adopters that an executor no longer
- * needs, and triggers the periodic checks of its slots.
+ * Closes the {@linkplain org.questdbsf.spark lanes} and pools that an executor no longer needs.
  *
  * <p>A pool has the lanes of writes with equal settings.
  *
  * <p>Thread-safe. A task and the timer may both find that a pool has closed. Only the one that
- * removes the pool from the map releases its adopter, so that happens exactly once.
+ * removes the pool from the map releases its log, so that happens exactly once.
  */
-final class PoolUpkeep {
+final class PoolUpkeep implements LaneLogs.Pools {
   /**
    * How many resting pools (pools without lanes) are kept. Older ones close early, if they have
    * nothing to report.
@@ -40,36 +36,28 @@ final class PoolUpkeep {
    */
   private final Map<String, MeteredPool> pools;
 
-  private final Adopters adopters;
   private final ReportedPools reported;
   private final ReportPublisher publisher;
   private final Housekeeper housekeeper;
-  private final EngineContext engine;
 
   PoolUpkeep(
       Map<String, MeteredPool> pools,
-      Adopters adopters,
       ReportedPools reported,
       ReportPublisher publisher,
-      Housekeeper housekeeper,
-      EngineContext engine) {
+      Housekeeper housekeeper) {
     this.pools = pools;
-    this.adopters = adopters;
     this.reported = reported;
     this.publisher = publisher;
     this.housekeeper = housekeeper;
-    this.engine = engine;
   }
 
-  /** Call this every second. Never waits: whatever may block goes to a worker thread. */
-  void tick() {
-    List<PoolAge> newestFirst = tidyPoolsAndListByAge();
-    closeUnusedPools(newestFirst);
-    pools.values().stream()
-        .filter(pool -> pool.adopter() != null)
-        .forEach(this::handOverFromOldAddress);
-    SlotWatch.scanSoon(pools.values().stream().map(MeteredPool::slots).toList(), housekeeper);
-    closeUnneededAdopters();
+  /**
+   * Call this every second. Never waits: whatever may block goes to a worker thread.
+   *
+   * @return the lanes of the closed pools whose logs on disk are no longer needed as evidence
+   */
+  List<SlotStatus> tick() {
+    return closeUnusedPools(tidyPoolsAndListByAge());
   }
 
   private List<PoolAge> tidyPoolsAndListByAge() {
@@ -86,80 +74,45 @@ final class PoolUpkeep {
     return ages;
   }
 
-  private void closeUnneededAdopters() {
-    List<Adopter> unneeded = adopters.takeUnneeded();
-    if (!unneeded.isEmpty()) {
-      housekeeper.runAsync(() -> unneeded.forEach(Adopter::close));
-    }
-  }
-
   /** Removes a pool that has closed. A second call does no harm. */
   void forget(String key, MeteredPool closed) {
     boolean removed = pools.remove(key, closed);
     if (removed) {
-      adopters.release(closed.adopter());
+      closed.log().release();
     }
     reported.remove(closed);
   }
 
-  /**
-   * Handles a stream that has restarted with another address or login for the same database. The
-   * pools and adopters of its old runs would keep their slots locked and retry the old address, so
-   * they are closed, and the successor's adopter sends the slots.
-   *
-   * <p>The old pools stay open while their address works, because rows in flight would be sent
-   * twice.
-   */
-  private void handOverFromOldAddress(MeteredPool successor) {
-    // A slot may stay locked briefly after an earlier handover, so one scan can miss the slot.
-    successor.adopter().rescanIfRecentHandover();
-    LaneSettings run = successor.lastRunSettings();
-    List<MeteredPool> earlier =
-        pools.values().stream()
-            .filter(pool -> Moves.replaces(run, pool.lastRunSettings()))
-            .toList();
-    List<MeteredPool> closing = closeIfDisconnected(earlier);
-    List<Adopter> replaced = adopters.takeReplacedBy(run);
-    if (!closing.isEmpty() || !replaced.isEmpty()) {
-      housekeeper.runAsync(() -> handOver(closing, replaced, successor.adopter()));
-    }
+  @Override
+  public List<MeteredPool> open() {
+    return List.copyOf(pools.values());
   }
 
-  /** Begins to close these pools if any of them finds no server. Returns those that are closing. */
-  private List<MeteredPool> closeIfDisconnected(List<MeteredPool> earlier) {
-    if (earlier.stream().noneMatch(MeteredPool::isReconnecting)) {
-      return List.of();
+  @Override
+  public boolean detach(MeteredPool closing) {
+    boolean removed = pools.values().remove(closing);
+    if (removed) {
+      closing.log().release();
     }
-    List<MeteredPool> closing = new ArrayList<>();
-    for (MeteredPool pool : earlier) {
-      boolean beganClosing = pool.lanes().beginCloseUnlessLent();
-      if (!beganClosing) {
-        continue; // a task still has a lane
-      }
-      boolean removed = pools.values().remove(pool);
-      if (removed) {
-        adopters.release(pool.adopter());
-        closing.add(pool);
-      }
-    }
-    return closing;
+    return removed;
   }
 
-  /** Waits until the old owners have released their slots, then has the successor look for them. */
-  private void handOver(List<MeteredPool> closing, List<Adopter> replaced, Adopter successor) {
-    replaced.forEach(Adopter::close);
-    for (MeteredPool pool : closing) {
-      pool.lanes().awaitClosed();
-      publisher.publish(pool.lastRun(), pool);
-      reported.remove(pool);
-    }
-    successor.scanAfterHandover();
+  @Override
+  public void awaitEnd(MeteredPool detached) {
+    detached.lanes().awaitClosed();
+    publisher.publish(detached.lastRun(), detached);
+    reported.remove(detached);
   }
 
-  /** Closes the pools that have rested too long or are too many, and deletes their empty slots. */
-  private void closeUnusedPools(List<PoolAge> newestFirst) {
+  @Override
+  public void publishSoon() {
+    housekeeper.soon(publisher::publishAll);
+  }
+
+  /** Closes the pools that have rested too long or are too many. */
+  private List<SlotStatus> closeUnusedPools(List<PoolAge> newestFirst) {
     boolean canPublish = publisher.isConnected();
-    List<Path> unusedSlots = new ArrayList<>();
+    List<SlotStatus> unusedSlots = new ArrayList<>();
     int restingSoFar = 0;
     for (PoolAge age : newestFirst) {
       MeteredPool pool = age.pool();
@@ -174,23 +127,16 @@ final class PoolUpkeep {
       publisher.publish(pool.lastRun(), pool);
       forget(age.key(), pool);
       // An empty slot proves that its rows were sent, so delete it only if the driver was told.
-      if (canPublish && pool.options().commitOn().onDisk()) {
-        pool.laneSlots().forEach(lane -> unusedSlots.add(Path.of(lane.slot())));
+      if (canPublish && pool.log().isOnDisk()) {
+        unusedSlots.addAll(pool.laneSlots());
       }
     }
-    deleteEmptySlots(unusedSlots);
+    return unusedSlots;
   }
 
   private static int maxRestingFor(MeteredPool pool, boolean canPublish) {
     return pool.canCloseWithoutLosingReports(canPublish)
         ? MAX_RESTING
         : MAX_RESTING_WITH_PENDING_REPORT;
-  }
-
-  private void deleteEmptySlots(List<Path> slots) {
-    if (!slots.isEmpty()) {
-      housekeeper.runAsync(
-          () -> slots.stream().distinct().forEach(slot -> EmptySlots.remove(slot, engine)));
-    }
   }
 }

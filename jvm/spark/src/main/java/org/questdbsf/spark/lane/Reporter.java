@@ -77,10 +77,10 @@ final class Reporter {
    */
   @Nullable
   private static OrderReport undeliveredBatches(MeteredPool pool) {
-    if (pool.order() == null || TaskSlots.isLocal()) {
+    if (TaskSlots.isLocal()) {
       return null;
     }
-    return pool.order().report();
+    return pool.backlog().order();
   }
 
   /**

@@ -55,7 +55,7 @@ final class SlotWatch {
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final EngineContext engine;
-  @Nullable private final Path sfDir;
+  private final Path sfDir;
   @Nullable private final Adopter adopter;
   private final Predicate<SlotInfo> anyAdopterSends;
   private final ReentrantLock scanning = new ReentrantLock();
@@ -83,13 +83,7 @@ final class SlotWatch {
     this.stranded = new StrandedSlots(settings);
     this.adopter = adopter;
     this.anyAdopterSends = anyAdopterSends;
-    this.sfDir =
-        settings
-            .options()
-            .text(SfOption.SF_DIR)
-            .map(dir -> Path.of(dir).toAbsolutePath().normalize())
-            .orElse(null);
-    this.survey = sfDir == null ? List.of() : null;
+    this.sfDir = Path.of(settings.options().get(SfOption.SF_DIR)).toAbsolutePath().normalize();
   }
 
   /** As of the last scan: the first halted slot and its cause. Never waits. */
@@ -101,11 +95,6 @@ final class SlotWatch {
   @Nullable
   List<SlotStatus> survey() {
     return survey;
-  }
-
-  boolean hasRowsOnDisk() {
-    List<SlotStatus> last = survey;
-    return last != null && !last.isEmpty();
   }
 
   /** Scans on one worker thread. Skips a watch that is still scanning, whose disk may be stuck. */
@@ -124,7 +113,7 @@ final class SlotWatch {
   }
 
   private boolean mayScan() {
-    return sfDir != null && !scanning.isLocked();
+    return !scanning.isLocked();
   }
 
   /** Scans now. May block on the disk. */
@@ -135,7 +124,7 @@ final class SlotWatch {
   private void scan(boolean force) {
     scanning.lock();
     try {
-      if (sfDir != null && (force || isDue())) {
+      if ((force || isDue())) {
         scannedAt = engine.clock().nanoTime();
         updateSurveyAndHealth(SlotDirectory.list(sfDir, engine.disk()));
       }
@@ -206,7 +195,7 @@ final class SlotWatch {
 
   private String readHaltedMessage(SlotInfo slot) throws IOException {
     String error = SlotDirectory.error(slot.directory(), engine.disk());
-    return haltedMessage(slot.directory().toString(), error.isEmpty() ? NO_CAUSE : error);
+    return Health.halted(slot.directory().toString(), error.isEmpty() ? NO_CAUSE : error);
   }
 
   /**
@@ -254,10 +243,6 @@ final class SlotWatch {
         SenderState.Kind.FAILED, since, causes.get(0) + more, /* host= */ null, /* attempts= */ 0);
   }
 
-  static String haltedMessage(String slot, String cause) {
-    return "slot " + slot + " is halted: " + cause;
-  }
-
   /**
    * Lists all slot directories, even empty ones, with their creation times (0 if unknown). Counts
    * no rows. Null if {@code sf_dir} cannot be read. May block on the disk.
@@ -266,7 +251,7 @@ final class SlotWatch {
   List<SlotStatus> listAllDirectories() {
     List<SlotStatus> listed = new ArrayList<>();
     try {
-      if (sfDir == null || Files.notExists(sfDir)) {
+      if (Files.notExists(sfDir)) {
         return listed;
       }
       for (String name : SlotDirectory.names(sfDir, engine.disk())) {

@@ -53,7 +53,7 @@ final class SnapshotReader {
     ExecutorId executor = ExecutorId.here();
     MetricValues metrics = reading.gauges.add(series.counters);
     Health health = worst(collect(MeteredPool::health));
-    String diskId = runPool.diskId();
+    String diskId = runPool.backlog().diskId();
     List<SlotStatus> slots =
         unionOfNonNull(
             Stream.of(laneSlots, reading.adopted, scannedSlotsWithRows, allSlotDirectories));
@@ -85,11 +85,11 @@ final class SnapshotReader {
    */
   private AdoptedSlotsAndGauges moveNewCountsToSeries(CounterSeries series) {
     while (true) {
-      List<SlotStatus> adopted = collect(MeteredPool::adopted);
+      List<SlotStatus> adopted = collect(pool -> pool.backlog().adopted());
       MetricValues gauges = ReportedPools.gauges(queryPools);
       // Each count is handed out once, so a repeat counts nothing twice.
       queryPools.forEach(pool -> series.counters.add(pool.takeNewCounts()));
-      if (adopted.equals(collect(MeteredPool::adopted))) {
+      if (adopted.equals(collect(pool -> pool.backlog().adopted()))) {
         return new AdoptedSlotsAndGauges(adopted, gauges);
       }
     }
@@ -105,7 +105,7 @@ final class SnapshotReader {
     Optional<String> sfDir = runPool.options().text(SfOption.SF_DIR);
     return Stream.concat(Stream.of(runPool), queryPools.stream())
         .filter(pool -> pool.options().text(SfOption.SF_DIR).equals(sfDir))
-        .map(pool -> pool.slots().survey())
+        .map(pool -> pool.backlog().survey())
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);

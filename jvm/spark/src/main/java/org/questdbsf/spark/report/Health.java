@@ -70,4 +70,9 @@ public record Health(
     }
     return cause == null ? text.toString() : text + ": " + Escaping.message(cause);
   }
+
+  /** Words the cause of a slot whose delivery an error has stopped. */
+  public static String halted(String slot, String cause) {
+    return "slot " + slot + " is halted: " + cause;
+  }
 }

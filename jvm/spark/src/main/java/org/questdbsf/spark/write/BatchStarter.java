@@ -3,7 +3,6 @@ package org.questdbsf.spark.write;
 import java.util.Optional;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.streaming.StreamingQuery;
-import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
@@ -65,8 +64,8 @@ record BatchStarter(
     return request.overwrites() || staging.run() != null;
   }
 
-  private FormatWrite.Mode saveMode() {
-    return request.overwrites() ? FormatWrite.Mode.OVERWRITE : FormatWrite.Mode.APPEND;
+  private WriteMode saveMode() {
+    return request.overwrites() ? WriteMode.OVERWRITE : WriteMode.APPEND;
   }
 
   private void checkSaveMode(SfOptions options) {

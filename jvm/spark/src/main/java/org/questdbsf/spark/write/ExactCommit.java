@@ -50,6 +50,7 @@ final class ExactCommit {
   private static final long KILLED_TASKS_SECONDS = 2;
 
   private final SparkContext context;
+  private final LanePools pools;
   private final WriteRun run;
   private final TaskResults results;
 
@@ -63,8 +64,9 @@ final class ExactCommit {
   private Optional<IdleJob> job; // null until the commit takes a while
   private boolean hasCommitted; // or has tried to
 
-  ExactCommit(SparkContext context, WriteRun run, TaskResults results) {
+  ExactCommit(SparkContext context, LanePools pools, WriteRun run, TaskResults results) {
     this.context = context;
+    this.pools = pools;
     this.run = run;
     this.results = results;
   }
@@ -162,10 +164,9 @@ final class ExactCommit {
               .formatted(settings.options().target()));
     }
     QueryRegistry registry = QueryRegistry.shared();
-    LanePools.shared().publisher().connect(registry::receive);
+    pools.publisher().connect(registry::receive);
     ConnectSettings servers = settings.config().connectSettings();
-    DriverRows rows =
-        new DriverRows(LanePools.shared(), settings, holding, held, budget, this::waits);
+    DriverRows rows = new DriverRows(pools, settings, holding, held, budget, this::waits);
     var append =
         new ExactAppend(
             new SqlOverHttp(servers),

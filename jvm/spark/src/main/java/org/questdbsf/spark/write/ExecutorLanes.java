@@ -10,7 +10,6 @@ import org.apache.spark.sql.SparkSession;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.spark.driver.watch.WorkedPaths;
 import org.questdbsf.spark.internals.Sessions;
-import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
@@ -21,21 +20,24 @@ import org.questdbsf.spark.state.WriteSpec;
 /** Reaches a run's lanes: by a call in local mode, and by a short job on a cluster. */
 final class ExecutorLanes implements WriteSpec.Lanes {
   private final SparkContext context;
+  private final WriteFeatures features;
   private final WeakReference<SparkSession>
       session; // the driver remembers runs long after their end
 
-  ExecutorLanes(SparkSession session) {
+  ExecutorLanes(SparkSession session, WriteFeatures features) {
+    this.features = features;
     this.context = session.sparkContext();
     this.session = new WeakReference<>(session);
   }
 
   /** The task of a look. An adopter needs the budget of connections before any task brings it. */
-  private record Look(LaneSettings settings, ConnectionBudget budget, WorkedPaths worked)
+  private record Look(
+      WriteFeatures features, LaneSettings settings, ConnectionBudget budget, WorkedPaths worked)
       implements Function<Object, String> {
     TaskReport here() throws InterruptedException {
       worked.learn();
-      LanePools.shared().limitConnectionsUnlessKnown(settings, budget);
-      return LanePools.shared().look(settings);
+      features.pools().limitConnectionsUnlessKnown(settings, budget);
+      return features.pools().look(settings);
     }
 
     @Override
@@ -46,7 +48,7 @@ final class ExecutorLanes implements WriteSpec.Lanes {
 
   @Override
   public Optional<TaskReport> report(LaneSettings settings) {
-    return LanePools.shared().report(settings); // they stay empty unless tasks run in this JVM
+    return features.pools().report(settings); // they stay empty unless tasks run in this JVM
   }
 
   @Override
@@ -59,7 +61,10 @@ final class ExecutorLanes implements WriteSpec.Lanes {
             .intValue();
     Look look =
         new Look(
-            settings, new ConnectionBudget(most, TaskSlots.executors(1)), WorkedPaths.of(settings));
+            features,
+            settings,
+            new ConnectionBudget(most, TaskSlots.executors(1)),
+            WorkedPaths.of(settings));
     if (context.isLocal()) {
       return List.of(look.here());
     }

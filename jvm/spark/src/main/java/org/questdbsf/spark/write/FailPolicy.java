@@ -1,9 +1,9 @@
 package org.questdbsf.spark.write;
 
+import java.util.function.Function;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.advice.RowAdvice;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.lane.TaskLanes;
@@ -12,7 +12,8 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.TaskRef;
 
 /** Fails the task at its first bad row, and reports the error to the driver. */
-record FailPolicy(WriteTask task, TaskLanes lanes, InputPosition position, RowAdvice advice)
+record FailPolicy(
+    WriteTask task, TaskLanes lanes, InputPosition position, Function<RowFault, String> advice)
     implements RowErrorPolicy {
 
   @Override
@@ -23,7 +24,7 @@ record FailPolicy(WriteTask task, TaskLanes lanes, InputPosition position, RowAd
     TaskRef origin = new TaskRef(ref.queryId(), ref.batch(), position.source(), ref.attempt());
     String table = settings.forUser(settings.plan().table());
     lanes.reportError(SfErrorEvent.of(e, origin, table, position.numberInSource()));
-    String explained = settings.forUser(advice.explain(fault));
+    String explained = settings.forUser(advice.apply(fault));
     throw TaskErrors.brief(e.code(), position.describe() + " cannot be written: " + explained);
   }
 

@@ -63,7 +63,7 @@ final class InputPosition {
   /** Names the current row in a message. */
   String describe() {
     long batch = task.ref().batch();
-    String ofBatch = batch == SfWriterFactory.NO_EPOCH ? "" : ", batch " + batch + ",";
+    String ofBatch = batch == WriteTask.NO_EPOCH ? "" : ", batch " + batch + ",";
     return "row %s of partition %s%s".formatted(numberInSource(), source, ofBatch);
   }
 }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write;
 
+import java.io.Serializable;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -24,7 +25,7 @@ final class LaneWriter {
   private final TaskLanes lanes;
   private final InputPosition position;
   private final LongSupplier rowNumbers; // null unless the write is staged
-  private final TaskKeys keys;
+  private final TaskObserver observer;
   private final LaneOrder order;
   private final LaneTotals totals;
   private final HeldOutput held; // null if the task writes to its tables itself
@@ -32,14 +33,14 @@ final class LaneWriter {
   private long written;
   private long bytesOfEarlierLanes;
 
-  LaneWriter(WriteTask task, TaskLanes lanes, InputPosition position) {
+  LaneWriter(WriteTask task, TaskLanes lanes, InputPosition position, TaskObserver observer) {
     LaneSettings settings = task.settings();
     this.task = task;
     this.lanes = lanes;
     this.position = position;
     this.rowNumbers =
         settings.staged() == null ? null : settings.staged().numbering().of(task.id());
-    this.keys = new TaskKeys(settings, task.ref().partition());
+    this.observer = observer;
     this.order = new LaneOrder(task.stamp());
     this.totals = new LaneTotals(task);
     Holding holding = task.holding();
@@ -61,7 +62,7 @@ final class LaneWriter {
   int appendRun(RowRun run, long firstNumber) throws InterruptedException {
     int count = rows.appendRun(run, firstNumber);
     if (count > 0) {
-      keys.addRun(rows, run, count);
+      observer.addRun(rows, run, count);
       appended(count);
     }
     return count;
@@ -73,7 +74,7 @@ final class LaneWriter {
     try {
       ensureLane();
       rows.append(row, number);
-      keys.add(rows, row);
+      observer.add(rows, row);
     } catch (SfException e) {
       return faultOrThrow(e);
     }
@@ -127,7 +128,7 @@ final class LaneWriter {
     order.leave(rows);
     bytesOfEarlierLanes += rows.bytes();
     lanes.release(true);
-    keys.leaveLane();
+    observer.leaveLane();
     rows = null;
   }
 
@@ -201,7 +202,7 @@ final class LaneWriter {
     return totals;
   }
 
-  Collisions collisions() {
-    return keys.collisions();
+  Serializable findings() {
+    return observer.findings();
   }
 }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.write;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.SfOption;
@@ -76,9 +77,10 @@ public final class OverwriteMode {
   }
 
   /** Completes the choice when the table exists. */
-  static Replaced fitted(Replaced replaced, LaneSettings settings, SfTable table) {
-    if (replaced instanceof Replaced.All && table.options().isSet(SfOption.REPLACE_WHERE)) {
-      return where(table.options(), table.asRead());
+  static Replaced fitted(
+      Replaced replaced, LaneSettings settings, SfOptions options, Supplier<ReadTable> table) {
+    if (replaced instanceof Replaced.All && options.isSet(SfOption.REPLACE_WHERE)) {
+      return where(options, table.get());
     }
     RowPlan.ColumnPlan time = settings.plan().designated();
     Optional<ZoneId> own = time == null ? Optional.empty() : ownZone(time, settings);

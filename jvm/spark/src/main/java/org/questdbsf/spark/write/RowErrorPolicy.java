@@ -9,7 +9,7 @@ import org.questdbsf.spark.json.MessageLetters;
  * What a task does with a row that cannot be written, by {@code on_row_error}. A good row never
  * gets here. The defaults suit a policy that keeps no rows.
  */
-sealed interface RowErrorPolicy permits FailPolicy, DeadLetterPolicy {
+interface RowErrorPolicy {
   /** Takes the current input row, of which nothing was written. */
   default void reject(InternalRow row, RowFault fault) {
     reject(row, null, fault);

@@ -10,7 +10,7 @@ import org.questdbsf.spark.json.FieldWatch;
  *
  * <p>Sealed, because a third implementation would make the call for each row megamorphic.
  */
-sealed interface RowInput permits PlainInput, MessageInput {
+interface RowInput {
   /** May keep the row for a later call, which then throws the row's error. */
   void write(InternalRow row) throws InterruptedException;
 

@@ -29,6 +29,7 @@ final class SfBatchWrite implements BatchWrite {
   private static final Logger LOG = EscapingLogger.of(SfBatchWrite.class);
 
   private final SparkSession session;
+  private final WriteFeatures features;
   private final QueryRegistry registry;
   private final WriteRun run;
   private final StructType schema;
@@ -43,6 +44,7 @@ final class SfBatchWrite implements BatchWrite {
 
   SfBatchWrite(
       SparkSession session,
+      WriteFeatures features,
       QueryRegistry registry,
       WriteRun run,
       StructType schema,
@@ -54,12 +56,13 @@ final class SfBatchWrite implements BatchWrite {
     this.afterCommit = afterCommit;
     this.staged = staged;
     this.session = session;
+    this.features = features;
     this.registry = registry;
     this.run = run;
     this.schema = schema;
     this.withIds = withIds;
     this.results = new TaskResults(session.sparkContext());
-    this.exact = new ExactCommit(session.sparkContext(), run, results);
+    this.exact = new ExactCommit(session.sparkContext(), features.pools(), run, results);
   }
 
   /** Called once, after the jobs that the rows depend on and before the first task. */
@@ -89,7 +92,14 @@ final class SfBatchWrite implements BatchWrite {
 
     SfWriterFactory factory =
         new SfWriterFactory(
-                run.settings(), schema, budget, results, run.digests(budget), run.place(), waited)
+                features,
+                run.settings(),
+                schema,
+                budget,
+                results,
+                run.digests(budget),
+                run.place(),
+                waited)
             .expecting(arrangement, info.numPartitions());
     if (withIds != null) {
       factory.fillingIds(withIds, staged.expectFreshIds(TableSpec.ROW_ID));
@@ -115,40 +125,39 @@ final class SfBatchWrite implements BatchWrite {
   public void commit(WriterCommitMessage[] tasks) {
     try (var scope = logContext().open()) {
       var messages = results.receiveAll(tasks.length);
-      SfCommitMessage.checkArrangement(run, messages);
+      TaskCommits.checkArrangement(run, messages);
       BadMessages.refuseIfMost(run.settings(), messages);
-      SfCommitMessage.watchFields(registry, run, messages);
-      SfCommitMessage.settle(run, messages);
+      features.observer().tasksCommitted(run, messages);
+      TaskCommits.settle(run, messages);
       if (staged == null) {
-        job.commitHeld(() -> exact.commit(SfCommitMessage.mayHaveOtherAttempts(messages)));
+        job.commitHeld(() -> exact.commit(TaskCommits.mayHaveOtherAttempts(messages)));
         StagedRun.afterCommit(() -> {
           review(messages, run.options().target());
           committed(messages);
         });
       } else {
         review(messages, null);
-        job.commitStaged(SfCommitMessage.sent(messages));
+        job.commitStaged(TaskCommits.sent(messages));
         StagedRun.afterCommit(() -> committed(messages));
       }
     }
   }
 
   private void review(List<SfCommitMessage> messages, String destination) {
-    SfCommitMessage.removeRepeatedLetters(
-        run.settings(), SfWriterFactory.NO_EPOCH, messages, retriedWrites);
+    TaskCommits.removeRepeatedLetters(run.settings(), WriteTask.NO_EPOCH, messages, retriedWrites);
     TaskShape shape = TaskShape.of(messages);
     TinyTasks.judge(session.sparkContext(), run, destination, shape, exact.hasHeld(shape));
   }
 
   private void committed(List<SfCommitMessage> messages) {
-    SfCommitMessage.warnIfBlank(registry, run, messages);
+
     if (staged == null) {
       messages.forEach(message -> run.wrote(message.tables()));
     } else {
       run.copiedFromStaging(timesOf(messages));
     }
-    SfCommitMessage.checkDuplicates(run, results.job(), messages);
-    job.committed(SfCommitMessage.reports(messages));
+    features.observer().committed(run, results.job(), messages);
+    job.committed(TaskCommits.reports(messages));
     afterCommit.run();
   }
 
@@ -162,7 +171,7 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
-      job.aborted(exact.abort(SfCommitMessage.reports(results.receive())));
+      job.aborted(exact.abort(TaskCommits.reports(results.receive())), features.observer());
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
       WarningLog.warn(
           LOG,

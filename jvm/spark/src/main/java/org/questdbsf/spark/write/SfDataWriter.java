@@ -149,7 +149,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         totals.unsent(),
         totals.tables(),
         input.fieldsSeen(),
-        output.collisions(),
+        output.findings(),
         totals.textColumns(),
         new InputSummary(input.blanks(), input.messages()),
         output.written() == 0 ? 0 : Math.max(1, position.sourceCount()));

@@ -14,8 +14,6 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.spark.driver.DuplicateCheck;
-import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.driver.commit.StagedRun;
@@ -26,6 +24,7 @@ import org.slf4j.Logger;
 /** One micro-batch on the driver. */
 record SfStreamingWrite(
     SparkContext context,
+    WriteFeatures features,
     WriteRun run,
     StructType schema,
     @Nullable Arrangement arrangement,
@@ -51,7 +50,14 @@ record SfStreamingWrite(
 
     SfWriterFactory factory =
         new SfWriterFactory(
-                run.settings(), schema, budget, results, run.digests(budget), run.place(), 0)
+                features,
+                run.settings(),
+                schema,
+                budget,
+                results,
+                run.digests(budget),
+                run.place(),
+                0)
             .expecting(arrangement, info.numPartitions());
     results.watchJob(context); // last, because Spark aborts only a job that has a factory
     return factory.holding(exact.begin(info.numPartitions(), budget));
@@ -74,19 +80,18 @@ record SfStreamingWrite(
   }
 
   private void commit(long epochId, List<SfCommitMessage> messages) {
-    SfCommitMessage.checkArrangement(run, messages);
+    TaskCommits.checkArrangement(run, messages);
     BadMessages.refuseIfMost(run.settings(), messages);
-    SfCommitMessage.watchFields(QueryRegistry.shared(), run, messages);
-    SfCommitMessage.settle(run, messages);
-    exact.commit(SfCommitMessage.mayHaveOtherAttempts(messages));
-    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
+    features.observer().tasksCommitted(run, messages);
+    TaskCommits.settle(run, messages);
+    exact.commit(TaskCommits.mayHaveOtherAttempts(messages));
+    TaskCommits.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
     StagedRun.afterCommit(() -> committed(messages));
   }
 
   private void committed(List<SfCommitMessage> messages) {
-    SfCommitMessage.warnIfBlank(QueryRegistry.shared(), run, messages);
-    SfCommitMessage.checkDuplicates(run, results.job(), messages);
-    end(messages, SfCommitMessage.reports(messages));
+    features.observer().committed(run, results.job(), messages);
+    end(messages, TaskCommits.reports(messages));
     TaskShape shape = TaskShape.of(messages);
     TinyTasks.judge(context, run, GatherRule.SINK, shape, exact.hasHeld(shape));
     afterCommit.run();
@@ -105,8 +110,8 @@ record SfStreamingWrite(
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
       List<SfCommitMessage> finished = results.receive();
-      end(finished, exact.abort(SfCommitMessage.reports(finished)));
-      DuplicateCheck.aborted(run, results.job(), CompletableFuture.completedFuture(null));
+      end(finished, exact.abort(TaskCommits.reports(finished)));
+      features.observer().aborted(run, results.job(), CompletableFuture.completedFuture(null));
     } catch (RuntimeException e) { // rethrowing would hide why the batch failed
       WarningLog.warn(
           LOG,

@@ -24,14 +24,12 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.driver.check.SparkRules;
 import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
-import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
@@ -57,15 +55,22 @@ public final class SfTable implements ReportsSinkMetrics {
   private volatile WriteRun.Stream unplanned; // one whose settings fail without a server
   private TableDescription seen; // null until it was found
   private final SparkSession session;
-  @Nullable private final FormatWrite stated;
+  private final WriteFeatures features;
+  @Nullable private final StatedWrite stated;
 
-  public SfTable(SparkSession session, StructType schema, SfOptions options) {
-    this(session, schema, options, null);
+  public SfTable(
+      SparkSession session, StructType schema, SfOptions options, WriteFeatures features) {
+    this(session, schema, options, features, null);
   }
 
   /** Takes the write as its user has stated it, unless the catalog has chosen the options. */
   public SfTable(
-      SparkSession session, StructType schema, SfOptions options, @Nullable FormatWrite stated) {
+      SparkSession session,
+      StructType schema,
+      SfOptions options,
+      WriteFeatures features,
+      @Nullable StatedWrite stated) {
+    this.features = features;
     this.stated = stated;
     this.session = session;
     this.schema = schema;
@@ -75,9 +80,9 @@ public final class SfTable implements ReportsSinkMetrics {
     SchemaCheck.precheck(flat.options(), flat.schema());
   }
 
-  /** Begins a write, and adds the corrections to a refusal; see {@link FormatWrite#corrected}. */
+  /** Begins a write, and adds the corrections to a refusal; see {@link StatedWrite#corrected}. */
   WriteRun correcting(
-      Supplier<WriteRun> start, Supplier<FormatWrite.Mode> mode, Consumer<SfOptions> rulesOfMode) {
+      Supplier<WriteRun> start, Supplier<WriteMode> mode, Consumer<SfOptions> rulesOfMode) {
     try {
       return start.get();
     } catch (SfException e) {
@@ -143,6 +148,10 @@ public final class SfTable implements ReportsSinkMetrics {
     return options;
   }
 
+  WriteFeatures features() {
+    return features;
+  }
+
   SparkSession session() {
     return session;
   }
@@ -197,10 +206,10 @@ public final class SfTable implements ReportsSinkMetrics {
   WriteRun newRun(LaneSettings settings, WriteRun.Stream stream) {
     QueryRegistry registry = QueryRegistry.shared();
     if (session.sparkContext().isLocal()) {
-      LanePools.shared().publisher().connect(registry::receive);
+      features.pools().publisher().connect(registry::receive);
     }
     registry.listenToExecutors(session.sparkContext());
-    return new WriteRun(registry, settings, stream, new ExecutorLanes(session));
+    return new WriteRun(registry, settings, stream, new ExecutorLanes(session, features));
   }
 
   /** Shown as the sink's description in the query's progress. */

@@ -71,6 +71,7 @@ public final class SfWrite implements SinkWrite {
       batch =
           new SfBatchWrite(
               request.table().session(),
+              request.features(),
               QueryRegistry.shared(),
               run,
               request.schema(),
@@ -88,11 +89,12 @@ public final class SfWrite implements SinkWrite {
     TaskResults results = new TaskResults(request.context());
     return new SfStreamingWrite(
         request.context(),
+        request.features(),
         run,
         request.schema(),
         arrangement,
         results,
-        new ExactCommit(request.context(), run, results),
+        new ExactCommit(request.context(), request.features().pools(), run, results),
         afterCommit);
   }
 

@@ -19,7 +19,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.order.Stamp;
 import org.questdbsf.sender.BuildInfo;
-import org.questdbsf.spark.advice.RowAdvice;
 import org.questdbsf.spark.driver.watch.WorkedPaths;
 import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.OwnShuffle;
@@ -42,9 +41,7 @@ import org.questdbsf.spark.rowid.RowIds;
 final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
   private static final long serialVersionUID = 1L;
 
-  /** Epoch of a batch write. */
-  static final long NO_EPOCH = -1;
-
+  private final WriteFeatures features;
   private final LaneSettings settings;
   private final StructType schema;
   private final ConnectionBudget budget;
@@ -60,6 +57,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private Holding holding; // null if the tasks write to their tables themselves
 
   SfWriterFactory(
+      WriteFeatures features,
       LaneSettings settings,
       StructType schema,
       ConnectionBudget budget,
@@ -67,6 +65,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
       TableDigests digests,
       BatchPlace place,
       long waitedMillis) {
+    this.features = features;
     this.waitedMillis = waitedMillis;
     this.digests = digests;
     this.place = place;
@@ -100,13 +99,13 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId) {
-    return createWriter(partitionId, taskId, NO_EPOCH);
+    return createWriter(partitionId, taskId, WriteTask.NO_EPOCH);
   }
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
     worked.learn();
-    LanePools pools = LanePools.shared();
+    LanePools pools = features.pools();
     pools.limitConnections(settings, budget);
     if (waitedMillis > 0) {
       pools.driverWaited(settings, waitedMillis);
@@ -120,7 +119,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
         settings.options().on(SfOption.EXACTLY_ONCE)
             ? TaskIds.exactlyOnce(new RowIds(settings, schema, epochId))
             : nullIds(written, taskId);
-    SfDataWriter writer = innermost(task, ids);
+    SfDataWriter writer = innermost(features, task, ids);
     if (place != null && place.earlier() != null) {
       pools.follow(settings, place.earlier());
     }
@@ -141,11 +140,12 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   }
 
   /** Builds the writer inside all decorators. Chooses its input and its policy for bad rows. */
-  static SfDataWriter innermost(WriteTask task, TaskIds ids) {
+  static SfDataWriter innermost(WriteFeatures features, WriteTask task, TaskIds ids) {
     LaneSettings settings = task.settings();
     TaskLanes lanes = new TaskLanes(task.pools(), settings);
     InputPosition position = new InputPosition(task);
-    LaneWriter output = new LaneWriter(task, lanes, position);
+    TaskObserver observer = features.observer().ofTask(settings, task.ref().partition());
+    LaneWriter output = new LaneWriter(task, lanes, position, observer);
     FlatSchema flat = new FlatSchema(settings.options(), task.schema());
     MessageRows messages = flat.message().isEmpty() ? null : MessageInput.parser(task, flat);
     RowErrorPolicy errors =
@@ -153,7 +153,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
             ? new DeadLetterPolicy(
                 task, lanes, position, deadLetters(task, flat, messages), ids.onLetter())
             : new FailPolicy(
-                task, lanes, position, new RowAdvice(flat, settings.recorded().session()));
+                task, lanes, position, features.adviceFor(flat, settings.recorded().session()));
     RowInput input =
         messages == null
             ? new PlainInput(task, flat, position, output, errors)

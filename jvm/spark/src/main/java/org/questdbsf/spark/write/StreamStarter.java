@@ -1,7 +1,6 @@
 package org.questdbsf.spark.write;
 
 import javax.annotation.Nullable;
-import org.questdbsf.spark.correction.FormatWrite;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
@@ -50,10 +49,8 @@ record StreamStarter(WriteRequest request, WriteChecks checks, @Nullable Arrange
     return run;
   }
 
-  private FormatWrite.Mode outputMode() {
-    return request.plan().stream().updateMode() == Answer.YES
-        ? FormatWrite.Mode.UPDATE
-        : FormatWrite.Mode.STREAM;
+  private WriteMode outputMode() {
+    return request.plan().stream().updateMode() == Answer.YES ? WriteMode.UPDATE : WriteMode.STREAM;
   }
 
   private void checkOutputMode(SfOptions options) {

@@ -18,7 +18,7 @@ import org.questdbsf.spark.plan.RowPlan;
  * Times are read from the block, because times that differ in Spark may be equal once they are
  * stored. Not thread-safe.
  */
-final class TaskKeys {
+final class TaskKeys implements TaskObserver {
   private final LaneSettings settings;
   private final KeySample sample; // null if rows are meant to replace each other, or cannot
   private final IdentityHashMap<RowEncoder.Binding, KeySample.Target> targets =
@@ -36,8 +36,8 @@ final class TaskKeys {
     this.sample = exempt ? null : new KeySample(settings.plan(), partition);
   }
 
-  /** Call it right after {@link TaskRows#append}. */
-  void add(TaskRows rows, InternalRow row) {
+  @Override
+  public void add(TaskRows rows, InternalRow row) {
     if (sample != null) {
       RowEncoder.Binding last = rows.lastBinding();
       long time = last.designated().timeAt(last.block().rows() - 1);
@@ -47,8 +47,8 @@ final class TaskKeys {
     }
   }
 
-  /** Call it right after {@link TaskRows#appendRun}. */
-  void addRun(TaskRows rows, RowRun run, int count) {
+  @Override
+  public void addRun(TaskRows rows, RowRun run, int count) {
     KeySample.Target target = sample == null ? null : target(rows);
     if (target == null || target.keys() == null) {
       return;
@@ -59,7 +59,8 @@ final class TaskKeys {
   }
 
   /** Lets go of the blocks of a lane that the task returns. The sample goes on. */
-  void leaveLane() {
+  @Override
+  public void leaveLane() {
     targets.clear();
   }
 
@@ -93,7 +94,8 @@ final class TaskKeys {
         .toList();
   }
 
-  Collisions collisions() {
+  @Override
+  public Collisions findings() {
     return sample == null ? Collisions.NONE : sample.result();
   }
 }

@@ -8,7 +8,6 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.internals.CancellableWait;
-import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.state.WriteFailure;
@@ -44,7 +43,7 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
         checked = new Checked(settings, checked.warnings(), checked.omitted());
       }
       if (context.isLocal()) {
-        LanePools.shared().prepareDisk(request.options());
+        request.features().pools().logs().prepare(request.options());
       }
       boolean isStaged = request.isStaged() || checked.omitted().isPresent();
       return isStaged ? staging.stage(checked) : checked;

@@ -20,6 +20,10 @@ record WriteRequest(
     return table.options();
   }
 
+  WriteFeatures features() {
+    return table.features();
+  }
+
   SparkContext context() {
     return table.session().sparkContext();
   }

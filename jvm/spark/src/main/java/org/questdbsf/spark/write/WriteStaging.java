@@ -74,7 +74,8 @@ final class WriteStaging {
   private void prepare(LaneSettings settings) throws InterruptedException {
     Replaced rows =
         request.overwrites()
-            ? OverwriteMode.fitted(request.replaced(), settings, request.table())
+            ? OverwriteMode.fitted(
+                request.replaced(), settings, request.options(), request.table()::asRead)
             : new Replaced.None();
     QueryRegistry registry = QueryRegistry.shared();
     QuestDbTab.show(request.context(), registry);

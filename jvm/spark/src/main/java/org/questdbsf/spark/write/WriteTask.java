@@ -35,6 +35,9 @@ record WriteTask(
     @Nullable TableDigests digests,
     @Nullable Stamp stamp,
     @Nullable Holding holding) {
+  /** The epoch of a batch write. */
+  static final long NO_EPOCH = -1;
+
   private static final String BATCH_ID = "streaming.sql.batchId";
 
   /**
@@ -53,9 +56,7 @@ record WriteTask(
       @Nullable Stamp ofBatch) {
     TaskRef ref = RowDeadLetters.task(settings, epoch, partition, taskId);
     TaskContext context = TaskContext.get();
-    if (epoch != SfWriterFactory.NO_EPOCH
-        && context != null
-        && context.getLocalProperty(BATCH_ID) == null) {
+    if (epoch != NO_EPOCH && context != null && context.getLocalProperty(BATCH_ID) == null) {
       throw SparkRules.continuous();
     }
     Stamp stamp =

@@ -50,13 +50,13 @@ class ColumnChangesTest {
             + " (n LONG, f FLOAT, ts TIMESTAMP) TIMESTAMP(ts)"
             + " PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts, n)");
     var catalog = new CatalogOptions(Map.of("addr", "127.0.0.1:" + SERVER.port()));
-    TableDescription before = CatalogTable.require(catalog.server(), table);
+    TableDescription before = ExistingTables.require(catalog.server(), table);
 
     TableChange[] all = changes.toArray(TableChange[]::new);
     Errors.of(code, () -> ColumnChanges.apply(catalog, before, SEEN, all), words);
 
     SERVER.awaitApplied(table);
-    assertEquals(before.columns(), CatalogTable.require(catalog.server(), table).columns());
+    assertEquals(before.columns(), ExistingTables.require(catalog.server(), table).columns());
   }
 
   @Test
@@ -66,7 +66,7 @@ class ColumnChangesTest {
                 .formatted(table)
             + " PARTITION BY DAY WAL");
     var catalog = new CatalogOptions(Map.of("addr", "127.0.0.1:" + SERVER.port()));
-    TableDescription found = CatalogTable.require(catalog.server(), table);
+    TableDescription found = ExistingTables.require(catalog.server(), table);
     TableChange[] keys = {TableChange.setProperty("dedup_keys", "n")};
     Errors.of(
         ErrorCode.SPARK_UNSUPPORTED,

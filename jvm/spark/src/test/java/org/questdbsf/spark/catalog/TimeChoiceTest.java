@@ -67,7 +67,7 @@ class TimeChoiceTest {
       TestSpark.SERVER.sql(
           "CREATE TABLE %s (%2$s TIMESTAMP) TIMESTAMP(%2$s) PARTITION BY DAY WAL"
               .formatted(table, former));
-      replaced = CatalogTable.require(catalog.server(), table);
+      replaced = ExistingTables.require(catalog.server(), table);
     }
     var flat = new FlatSchema(catalog.forNew(table, Map.of()), schema);
     var choice = new TimeChoice(flat, schema, null, replaced, false);
@@ -83,7 +83,7 @@ class TimeChoiceTest {
     StructType schema = StructType.fromDDL("timestamp STRING");
     TestSpark.SERVER.sql(
         new TableDefinition(catalog, table, schema, Map.of(), null, null, false).statement(table));
-    TableDescription replaced = CatalogTable.require(catalog.server(), table);
+    TableDescription replaced = ExistingTables.require(catalog.server(), table);
     Map<String, String> confirmed = Map.of("server_timestamp", "on");
     assertTrue(
         new TableDefinition(catalog, table, schema, confirmed, null, replaced, false)

@@ -167,10 +167,10 @@ class AdopterTest {
     InterruptingClock clock = new InterruptingClock();
     LaneSettings run = Planned.stream("q", Planned.store(dir, "drain_orphans", "own"));
     try (EngineContext engine = new EngineContext(clock, DiskIo.PRODUCTION);
-        LanePools pools = new LanePools(engine)) {
+        LanePools pools = new LanePools(engine, SlotLogs::new)) {
       TaskLanes task = new TaskLanes(pools, run);
       new TestExecutor.Loan(task, task.borrow()).publishRow(); // its age needs the clock
-      Adopter adopter = pools.getOrCreatePool(run).adopter();
+      Adopter adopter = DiskLog.adopterOf(pools.getOrCreatePool(run)).orElseThrow();
       long listed = 0;
       for (int reading = 1; reading <= 10; reading++) {
         clock.atReading(reading, () -> adopter.drained("orphan", 0));

@@ -30,7 +30,7 @@ class LaneDiskTest {
   void aTaskWaitsUntilThereIsSpaceForItsSlot() throws Exception {
     LaneSettings settings = Planned.batch("q", Planned.store(dir.resolve("sf")));
     io.refuseAllocations(1, Integer.MAX_VALUE);
-    executor.pools.prepareDisk(settings.options());
+    executor.pools.logs().prepare(settings.options());
     FutureTask<Loan> task = new FutureTask<>(() -> executor.borrow(settings).publishRow());
     new Thread(task).start();
     Await.until(

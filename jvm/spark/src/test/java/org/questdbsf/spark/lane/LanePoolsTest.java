@@ -28,6 +28,7 @@ import org.questdbsf.spark.lane.TestExecutor.Loan;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.wiring.Features;
 
 /** How the pools of an executor end. */
 @Timeout(Await.TEST_SECONDS)
@@ -111,6 +112,6 @@ class LanePoolsTest {
 
   @Test
   void theSharedPoolsCannotBeClosed() {
-    assertThrows(IllegalStateException.class, LanePools.shared()::close);
+    assertThrows(IllegalStateException.class, Features.ALL.pools()::close);
   }
 }

@@ -33,7 +33,7 @@ class MovesTest {
     executor.borrow(run("q", 1, 1, "db")).publishRow().giveBack();
     for (LaneSettings moved : new LaneSettings[] {run("q", 2, 2, "db"), run("q", 3, 1, "db")}) {
       executor.pools.look(moved);
-      Adopter adopter = executor.pools.getOrCreatePool(moved).adopter();
+      Adopter adopter = DiskLog.adopterOf(executor.pools.getOrCreatePool(moved)).orElseThrow();
       executor.awaitInTime("the slot is adopted", adopter::isDraining);
     }
   }
@@ -50,7 +50,8 @@ class MovesTest {
       disk.awaitStuck();
       slow.borrow(stopped).giveBack();
 
-      Adopter successor = slow.pools.getOrCreatePool(run("q", 2, 2, "db")).adopter();
+      Adopter successor =
+          DiskLog.adopterOf(slow.pools.getOrCreatePool(run("q", 2, 2, "db"))).orElseThrow();
       slow.awaitInTime("the old pool is gone", () -> slow.pools.report(stopped).isEmpty());
       Await.until("the scan has passed the locked slot", successor::isAtRest);
       disk.letGo();

@@ -47,7 +47,7 @@ class RestingPoolsTest {
   /** Opens a pool, a moment after the last. */
   private Adopter open(LaneSettings settings) {
     executor.clock.pass(1_000_000);
-    return executor.pools.getOrCreatePool(settings).adopter();
+    return DiskLog.adopterOf(executor.pools.getOrCreatePool(settings)).orElseThrow();
   }
 
   private boolean isOpen(LaneSettings settings) {
@@ -63,7 +63,7 @@ class RestingPoolsTest {
     Await.until("their scans end", () -> kept.stream().allMatch(Adopter::isAtRest));
     executor.awaitInTime(
         kept.size() + " adopters are left",
-        () -> executor.pools.adopterSettings().size() == kept.size());
+        () -> SlotLogs.of(executor.pools).adopterSettings().size() == kept.size());
     Await.until(
         "no other is held", () -> Reachable.from(executor, Adopter.class).equals(Set.copyOf(kept)));
   }

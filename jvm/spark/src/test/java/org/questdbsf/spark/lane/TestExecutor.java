@@ -26,7 +26,7 @@ public final class TestExecutor implements AfterEachCallback {
 
   TestExecutor(DiskIo disk) {
     engine = new EngineContext(clock, disk);
-    pools = new LanePools(engine);
+    pools = new LanePools(engine, SlotLogs::new);
   }
 
   /** A lane and the task that holds it. */

@@ -24,6 +24,7 @@ import org.questdbsf.exact.AppendKey;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.lane.SlotLogs;
 import org.questdbsf.spark.ledger.CommitHistory;
 import org.questdbsf.spark.ledger.LedgerFiles;
 
@@ -33,7 +34,7 @@ abstract class ExactFixture extends WithTestServer {
 
   private long millis = 1_767_225_600_000L;
   final String stream = UUID.randomUUID().toString();
-  final LanePools pools = new LanePools(EngineContext.shared());
+  final LanePools pools = new LanePools(EngineContext.shared(), SlotLogs::new);
   CommitRelay relay;
   @TempDir Path checkpoint;
 

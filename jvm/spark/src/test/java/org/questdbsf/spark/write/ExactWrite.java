@@ -28,6 +28,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.wiring.Features;
 
 /** Runs the tasks and the driver's commit of an exactly-once append, without a Spark session. */
 final class ExactWrite {
@@ -95,9 +96,10 @@ final class ExactWrite {
   private HeldOutput.Result attempt(int partition, List<Long> values) throws IOException {
     WriteTask task =
         WriteTask.current(
-            pools, settings, SCHEMA, partition, partition, SfWriterFactory.NO_EPOCH, null, null);
+            pools, settings, SCHEMA, partition, partition, WriteTask.NO_EPOCH, null, null);
     UnsafeProjection asSparkHasIt = UnsafeProjection.create(SCHEMA);
-    try (SfDataWriter writer = SfWriterFactory.innermost(task.with(holding), TaskIds.none())) {
+    try (SfDataWriter writer =
+        SfWriterFactory.innermost(Features.ALL, task.with(holding), TaskIds.none())) {
       for (long value : values) {
         writer.write(asSparkHasIt.apply(row(value)));
       }

@@ -49,7 +49,7 @@ class KillableWriterTest {
     TaskContext$.MODULE$.setTaskContext(task);
     settings = Planned.stream("q", options);
     SfDataWriter writer =
-        Writers.of(executor.pools, settings, Planned.SCHEMA, 0, SfWriterFactory.NO_EPOCH);
+        Writers.of(executor.pools, settings, Planned.SCHEMA, 0, WriteTask.NO_EPOCH);
     DataWriter<InternalRow> timed =
         lingers ? new LingeringWriter(writer, 0, executor.clock) : writer;
     return new KillableWriter(timed, task, writer.lanes());

@@ -21,6 +21,7 @@ import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.json.FieldWatch;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
+import org.questdbsf.spark.lane.SlotLogs;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
@@ -117,9 +118,9 @@ public final class OneTask {
   }
 
   SfCommitMessage runTask(List<InternalRow> rows) throws IOException {
-    long epoch = settings.streaming() ? 0 : SfWriterFactory.NO_EPOCH;
+    long epoch = settings.streaming() ? 0 : WriteTask.NO_EPOCH;
     UnsafeProjection asSparkHasIt = UnsafeProjection.create(schema);
-    try (LanePools pools = new LanePools(EngineContext.shared());
+    try (LanePools pools = new LanePools(EngineContext.shared(), SlotLogs::new);
         SfDataWriter task = Writers.of(pools, settings, schema, 0, epoch)) {
       var writer =
           BadMessages.counting(task, task, settings, RowDeadLetters.task(settings, epoch, 0, 0));
@@ -137,7 +138,8 @@ public final class OneTask {
     MistakeWatch mistakes = MistakeWatch.of(new WriteRun(null, settings, null, null));
     List<Warning> warnings = new ArrayList<>(startWarnings);
     warnings.addAll(FieldWatch.of(options).add(fields));
-    warnings.addAll(mistakes.add(settings, List.of(task.collisions()), fields, warnings));
+    warnings.addAll(
+        mistakes.add(settings, List.of((Collisions) task.findings()), fields, warnings));
     warnings.addAll(mistakes.addTextColumns(settings, task.textColumns()));
     return warnings;
   }

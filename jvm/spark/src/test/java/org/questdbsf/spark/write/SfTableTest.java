@@ -33,6 +33,7 @@ import org.questdbsf.spark.internals.StreamPlan;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.wiring.Features;
 
 /** A table serves several runs, as it does when a catalog holds it. */
 @ExtendWith(TestSpark.class)
@@ -51,7 +52,8 @@ class SfTableTest {
                   "timestamp",
                   "ts",
                   "create_table",
-                  "on")));
+                  "on")),
+          Features.ALL);
 
   private Write write(String queryId) {
     LogicalWriteInfo info =

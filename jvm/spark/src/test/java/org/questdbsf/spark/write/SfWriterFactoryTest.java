@@ -14,6 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.wiring.Features;
 
 class SfWriterFactoryTest {
   private static final String HERE = BuildInfo.loaded().version();
@@ -39,7 +40,8 @@ class SfWriterFactoryTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
       out.writeObject(
-          new SfWriterFactory(Planned.stream("q"), new StructType(), null, null, null, null, 0));
+          new SfWriterFactory(
+              Features.ALL, Planned.stream("q"), new StructType(), null, null, null, null, 0));
     }
     return bytes.toByteArray();
   }

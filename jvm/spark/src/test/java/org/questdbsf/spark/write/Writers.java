@@ -4,6 +4,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.order.Stamp;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.wiring.Features;
 
 /** Builds the writer of partition 0 without its decorators. */
 final class Writers {
@@ -12,12 +13,16 @@ final class Writers {
   static SfDataWriter of(
       LanePools pools, LaneSettings settings, StructType schema, long taskId, long epoch) {
     return SfWriterFactory.innermost(
-        WriteTask.current(pools, settings, schema, 0, taskId, epoch, null, null), TaskIds.none());
+        Features.ALL,
+        WriteTask.current(pools, settings, schema, 0, taskId, epoch, null, null),
+        TaskIds.none());
   }
 
   static SfDataWriter stamped(
       LanePools pools, LaneSettings settings, StructType schema, long epoch, Stamp stamp) {
     return SfWriterFactory.innermost(
-        WriteTask.current(pools, settings, schema, 0, 0, epoch, null, stamp), TaskIds.none());
+        Features.ALL,
+        WriteTask.current(pools, settings, schema, 0, 0, epoch, null, stamp),
+        TaskIds.none());
   }
 }

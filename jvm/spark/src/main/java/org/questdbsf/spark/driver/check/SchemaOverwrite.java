@@ -13,7 +13,10 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
@@ -27,6 +30,17 @@ import org.questdbsf.spark.plan.TypesToRecord;
  */
 final class SchemaOverwrite {
   private SchemaOverwrite() {}
+
+  /** Looks up the table's recorded types, and applies the rule. */
+  static void check(
+      SfOptions options, StructType rows, TableDescription table, ConnectSettings servers)
+      throws InterruptedException {
+    Map<String, RecordedType> types =
+        options.on(SfOption.RECORD_TYPES)
+            ? new ServerTables(servers).run((sql, host) -> RecordedTypes.of(sql, host, table))
+            : Map.of();
+    check(options, rows, table, types);
+  }
 
   static void check(
       SfOptions options,

@@ -1,14 +1,10 @@
 package org.questdbsf.spark.driver.check;
 
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
-import org.apache.spark.SparkConf;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
@@ -20,33 +16,21 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
-import org.questdbsf.metadata.HiddenTime;
-import org.questdbsf.metadata.RecordedType;
-import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
-import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.BatchResults;
-import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.StreamPlan;
 import org.questdbsf.spark.internals.StreamPlan.Grouping;
-import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.WritePlan;
-import org.questdbsf.spark.options.Cures;
-import org.questdbsf.spark.options.OptionErrors;
-import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.ConstantTime;
 import org.questdbsf.spark.plan.EnclosingBatch;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
@@ -59,7 +43,6 @@ import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.plan.TextColumns;
-import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.staged.request.Replaced;
 import org.slf4j.Logger;
 
@@ -73,22 +56,19 @@ public final class StartCheck {
   private static final Logger LOG = EscapingLogger.of(StartCheck.class);
 
   private final FlatSchema flat;
-  private final StructType frame;
   private final StructType schema;
   private final boolean streaming;
   private final String queryId;
   @Nullable private final EnclosingBatch enclosing;
   private final List<Warning> warnings = new ArrayList<>();
   private final TargetLookup target = new TargetLookup(warnings::add);
+  private final StartOptions ofOptions;
+  private final MissingTable creation;
 
   @Nullable private Replaced replaced; // null for an append
   @Nullable private OmittedColumns omitted;
   private RowGuards guards = RowGuards.NONE;
   private Runnable queryRules = () -> {};
-  private Supplier<Optional<Dataset<?>>> rows = Optional::empty;
-  @Nullable private NewTableTime newTime; // null unless the connector chooses a new table's time
-  private OnMissingTable onMissing;
-  private boolean isIdle; // a stream without input
   private SfOptions options;
   private SenderConfig config;
   @Nullable private TableDescription live; // the table before any creation
@@ -108,11 +88,12 @@ public final class StartCheck {
   public StartCheck(SfOptions given, StructType frame, boolean streaming, String queryId) {
     this.flat = new FlatSchema(given, frame);
     this.options = flat.options();
-    this.frame = frame;
     this.schema = flat.schema();
     this.streaming = streaming;
     this.queryId = queryId;
     this.enclosing = streaming ? null : MicroBatches.enclosingBatch();
+    this.ofOptions = new StartOptions(streaming, enclosing);
+    this.creation = new MissingTable(flat, frame, streaming, enclosing, target);
   }
 
   /**
@@ -124,8 +105,9 @@ public final class StartCheck {
   public LaneSettings run(long number, StreamPlan stream) throws InterruptedException {
     this.number = number;
     check(streaming ? stream : SparkRules.impliedBy(options), Reach.CREATE);
-    log();
-    return settings();
+    LaneSettings settings = settings();
+    StartLog.log(settings, flat, connectFailure().filter(any -> enclosing == null || staged));
+    return settings;
   }
 
   /**
@@ -136,8 +118,8 @@ public final class StartCheck {
    */
   public LaneSettings withoutServer(long number) throws InterruptedException {
     this.number = number;
-    isIdle = true;
-    takeConstantFromTable();
+    creation.forIdleStream();
+    options = ofOptions.withConstantOfTable(options);
     check(SparkRules.impliedBy(options), Reach.NONE);
     return settings();
   }
@@ -153,7 +135,7 @@ public final class StartCheck {
   private LaneSettings settings() {
     boolean mustStay =
         (target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail"))
-            || (onMissing == OnMissingTable.CREATE_ONCE && target.times() != null);
+            || (creation.action() == OnMissingTable.CREATE_ONCE && target.times() != null);
     return new LaneSettings(
         options,
         config,
@@ -162,7 +144,7 @@ public final class StartCheck {
         queryId,
         number,
         senderId(),
-        mustStay ? OnMissingTable.FAIL : onMissing, // it exists now; losing it is an error
+        mustStay ? OnMissingTable.FAIL : creation.action(), // it exists now; losing it is an error
         target.times(),
         live == null ? List.of() : List.copyOf(live.dedupKeys()),
         null,
@@ -238,7 +220,9 @@ public final class StartCheck {
 
   /** Within {@link #alsoCheck}: applies the {@link ForeachBatchRules}, on whichever thread. */
   public void checkForeachBatch(StreamingQuery stream, WritePlan write, StructType frame) {
-    var rules = new ForeachBatchRules(options, keys().ofTable(), enclosing != null, sparkConf());
+    var rules =
+        new ForeachBatchRules(
+            options, keys().ofTable(), enclosing != null, StartOptions.sparkConf());
     warnings.addAll(
         BatchResults.of(stream, write, frame)
             .map(results -> rules.ofResults(results, isMissing()))
@@ -290,9 +274,9 @@ public final class StartCheck {
 
   private void check(StreamPlan stream, Reach reach) throws InterruptedException {
     if (reach != Reach.NONE) {
-      takeConstantFromTable();
+      options = ofOptions.withConstantOfTable(options);
     }
-    checkOptions(stream);
+    ofOptions.check(options, stream, senderId()).ifPresent(warnings::add);
     boolean appends = reach == Reach.CREATE && replaced == null; // only a run knows the save mode
     if (appends) {
       VersionRules.checkOptions(options);
@@ -310,10 +294,7 @@ public final class StartCheck {
     }
     boolean answers = table != null && target.server() != null && target.lookUp(table, staged);
     live = target.live();
-    onMissing = onMissing(table, answers);
-    if (isMissing() && onMissing.creates()) {
-      defineNewTable();
-    }
+    options = creation.decide(options, answers, warnings::add);
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
     options = SparkRules.withLinger(options, stream);
     List<String> keys = live == null ? null : live.dedupKeys();
@@ -322,23 +303,20 @@ public final class StartCheck {
       SparkRules.appendWarning(options, stream, live).ifPresent(warnings::add);
     }
     if (live != null && replaced != null && options.on(SfOption.OVERWRITE_SCHEMA)) {
-      Map<String, RecordedType> types =
-          options.on(SfOption.RECORD_TYPES)
-              ? new ServerTables(config.connectSettings())
-                  .run((sql, host) -> RecordedTypes.of(sql, host, live))
-              : Map.of();
-      SchemaOverwrite.check(options, schema, live, types);
+      SchemaOverwrite.check(options, schema, live, config.connectSettings());
     }
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
-      checkServerTime(table);
+      creation.checkServerTime(options, plan);
     }
-    requireKeysForVersions();
+    VersionRules.requireKeys(options, live, isMissing());
     if (appends) {
       VersionRules.checkColumn(options, plan);
     }
-    fitToRecord();
-    if (newTime == null) {
+    RecordFit fit = RecordFit.of(plan, options, target);
+    plan = fit.plan();
+    recorded = fit.recorded();
+    if (!creation.choosesTime()) {
       StartWarnings.ofServerTime(
               new OwnTimestamps(options, plan, live), connectFailure().isPresent())
           .ifPresent(warnings::add);
@@ -346,19 +324,18 @@ public final class StartCheck {
     StartWarnings.ofUnits(options, plan).ifPresent(warnings::add);
     queryRules.run();
     if (table == null) {
-      SenderSettings.table(options, plan, "<table_column>", onMissing); // validates the DDL options
+      SenderSettings.table(
+          options, plan, "<table_column>", creation.action()); // validates the DDL options
       return;
     }
-    spec = SenderSettings.table(options, plan, table, onMissing);
+    spec = SenderSettings.table(options, plan, table, creation.action());
     if (answers) {
       if (reach == Reach.CREATE && !staged) {
         MarkerCheck.run(options, target.sql(), target.server(), live, isMissing());
       }
       admit(reach);
     }
-    if (newTime != null && target.admitted() != null) {
-      newTime.record(new ServerTables(config.connectSettings()), target.admitted());
-    }
+    creation.recordChoice(config.connectSettings());
     var partitions = new PartitionColumns(options, schema);
     if (partitions.areNamed() && target.admitted() != null && reach != Reach.READ) {
       partitions.settle(new ServerTables(config.connectSettings()), target.admitted(), replaced);
@@ -369,83 +346,14 @@ public final class StartCheck {
     }
   }
 
-  /** A stream needs neither its timestamp nor its keys as options if the table has the constant. */
-  private void takeConstantFromTable() {
-    boolean hasKeys = options.isSet(SfOption.DEDUP_KEYS) || options.isSet(SfOption.UPDATE_KEYS);
-    boolean isComplete =
-        options.isSet(SfOption.TIMESTAMP)
-            ? hasKeys || !ConstantTime.isAskedBy(options)
-            : options.on(SfOption.SERVER_TIMESTAMP);
-    if (!streaming || isComplete || !options.isSet(SfOption.TABLE)) {
-      return;
-    }
-    TableDescription table = TargetLookup.peek(options).orElse(null);
-    options = ConstantTime.impliedBy(table, options);
-    if (!hasKeys && HiddenTime.isConstantIn(table) && !table.dedupKeys().isEmpty()) {
-      options = options.with(SfOption.DEDUP_KEYS, String.join(",", table.dedupKeys()));
-    }
-  }
-
-  /**
-   * By default, a table is created only once. A stream that is past its first micro-batch has
-   * written its table, and a new one would hide the loss of those rows. The function of {@code
-   * foreachBatch} may name a new table at any time, so its caller checks a missing one.
-   */
-  private OnMissingTable onMissing(@Nullable String table, boolean answers) {
-    if (options.createsTable()) {
-      return OnMissingTable.CREATE;
-    }
-    boolean mayBeNew =
-        table == null
-            || (answers ? isMissing() && !(streaming && resumes()) : !isIdle && !resumes());
-    return options.mayCreateTable() && mayBeNew ? OnMissingTable.CREATE_ONCE : OnMissingTable.FAIL;
-  }
-
-  private boolean resumes() {
-    EnclosingBatch batch = streaming ? MicroBatches.enclosingBatch() : enclosing;
-    return batch != null && batch.number() > 0;
-  }
-
   /** Within {@link #alsoCheck}: whether the table is about to be created, and no option says so. */
   public boolean createsByDefault() {
-    return isMissing() && onMissing == OnMissingTable.CREATE_ONCE;
-  }
-
-  private void defineNewTable() {
-    if (!options.createsTable()) { // another spelling would give later writes other lanes
-      options = options.with(SfOption.CREATE_TABLE, "on");
-    }
-    boolean namesTime = options.isSet(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP);
-    Optional<String> date = new PartitionColumns(options, schema).date();
-    if (!namesTime && date.isPresent()) {
-      options = options.with(SfOption.TIMESTAMP, date.get());
-    } else if (!namesTime) {
-      newTime =
-          new NewTableTime(flat, frame, streaming ? null : rows.get().orElse(null), streaming);
-      options = newTime.addTo(options);
-      newTime.warning().ifPresent(warnings::add);
-    }
-  }
-
-  /** Rejects rows that must not get the server's time. */
-  private void checkServerTime(@Nullable String table) {
-    if (isMissing() && !onMissing.creates() && options.mayCreateTable()) {
-      return; // the loss of the table is the error to report
-    }
-    boolean isHidden = newTime != null || (live != null && HiddenTime.hides(live.designated()));
-    if (streaming && !isIdle && (!isHidden || options.isSet(SfOption.UPDATE_KEYS))) {
-      OptionRules.requireTimestamp(options);
-    }
-    OptionRules.checkServerTime(options);
-    Optional<SfException> unused = new OwnTimestamps(options, plan, /* table= */ null).rejection();
-    if (table == null && unused.isPresent()) {
-      throw unused.get();
-    }
+    return isMissing() && creation.action() == OnMissingTable.CREATE_ONCE;
   }
 
   /** Gives the rows of a batch write, which are read if they decide a new table's time. */
   public void rowsFrom(Supplier<Optional<Dataset<?>>> source) {
-    rows = source;
+    creation.rowsFrom(source);
   }
 
   /** Rejects a write that would invent or erase values. Comes after the table's own checks. */
@@ -477,7 +385,7 @@ public final class StartCheck {
       return; // the other rules depend on the save mode, or on the stream's checkpoint
     }
     if (streaming) {
-      guards = rules.checkStream(resumes());
+      guards = rules.checkStream(creation.resumes());
       return;
     }
     omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);
@@ -509,97 +417,8 @@ public final class StartCheck {
     staged = true;
   }
 
-  /** If the record cannot be read now, each lane asks for it again. */
-  private void fitToRecord() throws InterruptedException {
-    ZoneId session = Sessions.zone();
-    recorded = new RecordedColumns(session, null);
-    if (live == null || !recorded.mustLookUp(plan, options, live)) {
-      return;
-    }
-    try {
-      var types = RecordedTypes.forWrite(target.sql(), target.server(), target.state());
-      if (recorded.missingZone(plan, options, live, types).isPresent()) {
-        types = RecordedTypes.afterCreation(target.sql(), target.server(), live);
-        Optional<SfException> missing = recorded.missingZone(plan, options, live, types);
-        if (missing.isPresent()) {
-          throw missing.get();
-        }
-      }
-      plan = recorded.applyTo(plan, options, live, types);
-      recorded = recorded.having(live);
-    } catch (SqlFailure e) {
-      LOG.debug("The tasks will wait for the recorded types.", e);
-    }
-  }
-
-  private void checkOptions(StreamPlan stream) {
-    OptionErrors refusals = new OptionErrors();
-    if (streaming) {
-      refusals.check(() -> OptionRules.checkStream(options));
-      refusals.check(() -> SparkRules.check(options, stream));
-    } else {
-      refusals.check(() -> SparkRules.checkBatch(options, enclosing));
-      SfOptions named = enclosing == null ? options : options.with(SfOption.SENDER_ID, senderId());
-      refusals.check(() -> OptionRules.checkBatch(named));
-    }
-    SparkConf conf = sparkConf();
-    refusals.check(() -> SparkRules.checkDisks(options, conf));
-    refusals.throwIfAny("");
-    // The driver commits rows with versions, and ignores the slower copy of a task.
-    if (streaming
-        && SparkRules.updates(options, stream)
-        && !options.isSet(SfOption.VERSION_COLUMN)) {
-      SparkRules.speculationWarning("outputMode(\"update\") runs", conf).ifPresent(warnings::add);
-    }
-  }
-
-  private static SparkConf sparkConf() {
-    return SparkEnv.get() == null ? new SparkConf() : SparkEnv.get().conf();
-  }
-
-  private void requireKeysForVersions() {
-    boolean keyless =
-        live != null
-            ? live.dedupKeys().isEmpty()
-            : isMissing() && options.createsTable() && !options.isSet(SfOption.DEDUP_KEYS);
-    if (keyless && options.isSet(SfOption.VERSION_COLUMN)) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          "version_column needs DEDUP UPSERT KEYS, and %s has none. %s"
-              .formatted(options.target(), Cures.giveKey(options)));
-    }
-  }
-
   private String senderId() {
     return options.senderId(enclosing == null ? queryId : enclosing.streamId());
-  }
-
-  private void log() {
-    // The state logs a stream's outage, but learns of a staged write only after its wait.
-    if (connectFailure().isPresent() && (enclosing == null || staged)) {
-      WarningLog.warn(
-          LOG,
-          WarningCode.SERVER_UNAVAILABLE,
-          "No server was reached at the start: {}. The {} continues and {}. Try: questdb-sf check"
-              + " {}",
-          connectFailure().orElseThrow().describe(),
-          streaming ? "stream" : "batch write",
-          options.commitOn().onDisk()
-              ? "its rows wait in " + options.get(SfOption.SF_DIR)
-              : "waits for the server",
-          config.endpoints().get(0));
-    }
-    LOG.info(
-        "{} {} to {} at {}. {}",
-        streaming ? "Query" : "Batch write",
-        QueryLabel.of(streaming ? Streams.name(queryId) : null, queryId),
-        options.target(),
-        config.endpoints(),
-        options.commitOn().describe());
-    LOG.info("Columns: {}", plan.describe());
-    if (!flat.renamed().isEmpty()) {
-      LOG.info("Renamed columns: {}", flat.renamed());
-    }
   }
 
   /** After {@link #run}: the warnings that the write gives when it begins. */
@@ -624,7 +443,7 @@ public final class StartCheck {
       }
       return;
     }
-    OnMissingTable action = reach == Reach.READ ? OnMissingTable.FAIL : onMissing;
+    OnMissingTable action = reach == Reach.READ ? OnMissingTable.FAIL : creation.action();
     // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
     boolean expires = live != null && live.ttl().isPresent();
     target.admit(

@@ -1,8 +1,11 @@
 package org.questdbsf.spark.driver.check;
 
+import javax.annotation.Nullable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.options.CommitOn;
+import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -32,6 +35,19 @@ final class VersionRules {
               + " has no durable acknowledgements. Remove request_durable_ack, and set"
               + " commit_on=ack. To keep commits durable, configure the server as `questdb-sf"
               + " manual exactly-once` shows.");
+    }
+  }
+
+  static void requireKeys(SfOptions options, @Nullable TableDescription table, boolean isMissing) {
+    boolean keyless =
+        table != null
+            ? table.dedupKeys().isEmpty()
+            : isMissing && options.createsTable() && !options.isSet(SfOption.DEDUP_KEYS);
+    if (keyless && options.isSet(SfOption.VERSION_COLUMN)) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "version_column needs DEDUP UPSERT KEYS, and %s has none. %s"
+              .formatted(options.target(), Cures.giveKey(options)));
     }
   }
 

@@ -11,19 +11,20 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.report.SfEvent;
 
 /** Tests handlers that are slow, throw or never return. */
-class SfRegistrationTest {
+class HandlerQueueTest {
   private static final int CAPACITY = 3;
   private static final long WAIT_SECONDS = Await.SECONDS;
 
   private final AtomicInteger delivered = new AtomicInteger();
   private final AtomicInteger dropped = new AtomicInteger();
 
-  private final SfRegistration.OutcomeCounter outcome =
+  private final HandlerQueue.OutcomeCounter outcome =
       (more, lost) -> {
         delivered.addAndGet(more);
         dropped.addAndGet(lost);
@@ -33,9 +34,8 @@ class SfRegistrationTest {
     return SfEvent.ofQuery(SfEvent.Kind.STARTED, "q", Integer.toString(number));
   }
 
-  private static SfRegistration started(SfEventHandler handler) {
-    SfRegistration registration =
-        new SfRegistration(handler, false, "app", CAPACITY, removed -> {});
+  private static HandlerQueue started(Consumer<SfEvent> handler) {
+    HandlerQueue registration = new HandlerQueue(handler, false, "app", CAPACITY, removed -> {});
     registration.start(1);
     return registration;
   }
@@ -45,7 +45,7 @@ class SfRegistrationTest {
     BlockingQueue<String> heard = new LinkedBlockingQueue<>();
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch go = new CountDownLatch(1);
-    try (SfRegistration registration =
+    try (HandlerQueue registration =
         started(event -> {
           heard.add(event.message());
           busy.countDown();
@@ -69,7 +69,7 @@ class SfRegistrationTest {
   @Test
   void anExceptionIsCountedAndTheNextEventIsDelivered() throws InterruptedException {
     CountDownLatch second = new CountDownLatch(2);
-    try (SfRegistration registration =
+    try (HandlerQueue registration =
         started(event -> {
           second.countDown();
           throw new IllegalStateException("at " + event.message());
@@ -90,7 +90,7 @@ class SfRegistrationTest {
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch never = new CountDownLatch(1);
     AtomicInteger calls = new AtomicInteger();
-    SfRegistration registration =
+    HandlerQueue registration =
         started(event -> {
           calls.incrementAndGet();
           busy.countDown();
@@ -108,8 +108,7 @@ class SfRegistrationTest {
 
   @Test
   void errorsOnlyMeansErrorsOnly() {
-    SfRegistration registration =
-        new SfRegistration(event -> {}, true, "app", CAPACITY, removed -> {});
+    HandlerQueue registration = new HandlerQueue(event -> {}, true, "app", CAPACITY, removed -> {});
     assertFalse(registration.wants(event(1)));
     assertTrue(registration.belongsTo("app"));
     assertFalse(registration.belongsTo("other"));

@@ -1,0 +1,22 @@
+package org.questdbsf.spark.write;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.driver.watch.JobWatch;
+import org.questdbsf.spark.plan.LaneSettings;
+
+/** Sees the batches of a write, and may warn of them. It neither changes nor fails a write. */
+public interface WriteObserver {
+  /** On an executor: returns what sees the rows of one task. */
+  TaskObserver ofTask(LaneSettings settings, int partition);
+
+  /** All tasks of a batch have committed, and the driver is about to. */
+  void tasksCommitted(WriteRun run, List<SfCommitMessage> tasks);
+
+  /** The batch is stored. Closes the watch. */
+  void committed(WriteRun run, JobWatch job, List<SfCommitMessage> tasks);
+
+  /** The batch has failed. Closes the watch when its tasks and the pending use of it have ended. */
+  void aborted(WriteRun run, JobWatch job, CompletableFuture<?> pending);
+}
