@@ -304,7 +304,7 @@ def test_what_spark_loads_for_any_job_is_compiled_for_java_8() -> None:
         services = [name for name in jar.namelist() if "services/org.apache.spark" in name]
         loaded = [name for service in services for name in jar.read(service).decode().split()]
         assert len(loaded) == 3
-        loaded += ["org.questdbsf.spark.SfPlugin", "org.questdbsf.spark.internals.Rules"]
+        loaded += ["org.questdbsf.spark.SfPlugin", "org.questdbsf.spark.extension.Rules"]
         versions = {name: jar.read(f"{name.replace('.', '/')}.class")[7] for name in loaded}
     assert versions == dict.fromkeys(loaded, 52)
 

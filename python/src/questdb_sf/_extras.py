@@ -13,7 +13,7 @@ from questdb_sf.doctor import OK, WARNING, Finding
 from questdb_sf.errors import SetupError
 
 _ABOUT = "extras in Spark"
-_PROGRAM = "org.questdbsf.spark.driver.command.HookProbe"
+_PROGRAM = "org.questdbsf.spark.command.HookProbe"
 _TIMEOUT_SECONDS = 90
 _OPENED = ("java.lang", "java.lang.invoke", "java.net", "java.nio", "java.util", "sun.nio.ch")
 _SEE_LOG = "look for 'The hook' in the log of a job's driver"

@@ -176,7 +176,7 @@ def check_schema(server: str, table: str, schema: Path, options: Sequence[str]) 
     from questdb_sf.spark import jar_path
 
     classes = os.pathsep.join([str(jar_path()), str(spark_jars() / "*")])
-    program = "org.questdbsf.spark.driver.command.SchemaReport"
+    program = "org.questdbsf.spark.command.SchemaReport"
     return _ask(classes, program, [table, str(schema), *options], server)
 
 

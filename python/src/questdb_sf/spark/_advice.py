@@ -54,7 +54,7 @@ def with_statement(refusal: str, *, of_stream: bool = False) -> str:
     """Adds the other problems and the corrected statement to Spark's refusal of this thread's write."""
     from pyspark import SparkContext
 
-    write = SparkContext._jvm.org.questdbsf.spark.correction.UnplannedWrite
+    write = SparkContext._jvm.org.questdbsf.spark.advice.statement.UnplannedWrite
     return str(write.corrected(refusal, of_stream))
 
 

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from pyspark.sql.streaming import StreamingQuery
 
 METRIC_NAMES = tuple(item.name for item in fields(MetricFields))
-_REGISTRY = "org.questdbsf.spark.driver.QueryRegistry"
+_REGISTRY = "org.questdbsf.spark.monitor.QueryRegistry"
 _RATE_SECONDS = 10
 _STEP_SECONDS = 0.25
 _UNKNOWN = "unknown until the first rows: no server has been asked yet"

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from pyspark.sql import SparkSession
     from pyspark.sql.streaming import StreamingQuery
 
-_WAIT = "org.questdbsf.spark.driver.VisibilityWait"
+_WAIT = "org.questdbsf.spark.monitor.VisibilityWait"
 _LONGEST_MILLIS = 2**53
 
 

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from pyspark.sql import DataFrame
 
 _CATALOG = "questdb_sf_functions"
-_CATALOG_CLASS = "org.questdbsf.spark.parse.ParserCatalog"
+_CATALOG_CLASS = "org.questdbsf.spark.json.frame.ParserCatalog"
 
 
 def parse_messages(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -> DataFrame:

@@ -15,24 +15,24 @@ import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.catalog.TableProperties;
-import org.questdbsf.spark.correction.FormatWrite;
-import org.questdbsf.spark.correction.ReadCorrection;
-import org.questdbsf.spark.correction.UnplannedWrite;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.check.SparkRules;
-import org.questdbsf.spark.internals.StreamedReads;
+import org.questdbsf.spark.advice.statement.FormatWrite;
+import org.questdbsf.spark.advice.statement.ReadCorrection;
+import org.questdbsf.spark.advice.statement.UnplannedWrite;
+import org.questdbsf.spark.catalog.table.TableProperties;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.Streams;
-import org.questdbsf.spark.internals.WritePlan;
-import org.questdbsf.spark.internals.WriteTarget;
 import org.questdbsf.spark.options.DerivedOptions;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.query.WritePlan;
+import org.questdbsf.spark.query.WriteTarget;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.read.catalyst.StreamedReads;
 import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.SfTable;
 import org.questdbsf.spark.write.WriteMode;
+import org.questdbsf.spark.write.start.SparkRules;
 
 /**
  * The table of {@code format(...)} with a given schema: the target of a write, or the source of a

@@ -1,7 +1,7 @@
 package org.questdbsf.spark;
 
 import org.questdbsf.Stable;
-import org.questdbsf.spark.internals.Rules;
+import org.questdbsf.spark.extension.Rules;
 
 /**
  * Optional, {@code spark.sql.extensions=org.questdbsf.spark.QuestDbExtensions}. Spark then hands

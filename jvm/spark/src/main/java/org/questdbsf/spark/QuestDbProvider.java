@@ -1,6 +1,6 @@
 package org.questdbsf.spark;
 
-import org.questdbsf.spark.internals.DirectQueries;
+import org.questdbsf.spark.catalog.catalyst.DirectQueries;
 
 /** The sink under a name that SQL accepts without quotes: {@code format("questdb")}. */
 public final class QuestDbProvider extends QuestDbSfProvider {

@@ -15,13 +15,10 @@ import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.api.plugin.SparkPlugin;
 import org.questdbsf.Stable;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.internals.Hook;
 import org.questdbsf.spark.internals.Redaction;
-import org.questdbsf.spark.lane.AfterStop;
-import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.lane.ReportedPools;
-import org.questdbsf.spark.lane.SlotLogs;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.executor.ReportedPools;
 import org.questdbsf.spark.options.JavaRelease;
 import org.questdbsf.spark.report.OrderReport;
 import org.questdbsf.spark.report.Parcel;
@@ -29,7 +26,10 @@ import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.store.AfterStop;
+import org.questdbsf.spark.store.SlotLogs;
 import org.questdbsf.spark.wiring.Features;
+import org.questdbsf.spark.write.pool.LanePools;
 
 /**
  * Optional, {@code spark.plugins=org.questdbsf.spark.SfPlugin}. Executors report errors to the

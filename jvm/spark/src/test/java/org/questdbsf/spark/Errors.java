@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.function.Executable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
 
 /** Asserts that an action throws our exception with the expected message. */
 public final class Errors {

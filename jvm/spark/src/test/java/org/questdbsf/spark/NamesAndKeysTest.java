@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.check.WritePreview;
+import org.questdbsf.spark.write.start.WritePreview;
 
 /** Writes frames whose names, structs, timestamp and keys the sink has to work out. */
 @ExtendWith(TestSpark.class)

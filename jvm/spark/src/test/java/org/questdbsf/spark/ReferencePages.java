@@ -16,7 +16,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfMetric;

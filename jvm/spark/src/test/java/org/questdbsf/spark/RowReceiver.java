@@ -15,8 +15,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.qwp.decode.DecodedTable;
-import org.questdbsf.spark.plan.RowPlan;
-import org.questdbsf.spark.write.OneTask;
+import org.questdbsf.spark.write.plan.RowPlan;
+import org.questdbsf.spark.write.task.OneTask;
 
 /**
  * A server without SQL that acknowledges and keeps the rows of one test. The sink cannot look a

@@ -20,12 +20,12 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.spark.encode.DesignatedRange;
-import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.RowPlan;
-import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.write.encode.DesignatedRange;
+import org.questdbsf.spark.write.encode.RowEncoder;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.RowPlan;
+import org.questdbsf.spark.write.plan.SchemaCheck;
 
 /** Encodes rows of one schema and reads them back. */
 public final class Trip {

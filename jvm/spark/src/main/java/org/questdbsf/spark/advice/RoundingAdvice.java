@@ -8,7 +8,7 @@ import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.encode.RowFault;
+import org.questdbsf.spark.write.encode.RowFault;
 
 /** Names the Spark code that rounds a decimal or a floating-point number for its column. */
 final class RoundingAdvice {

@@ -3,8 +3,8 @@ package org.questdbsf.spark.advice;
 import java.time.ZoneId;
 import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.convert.NotATime;
-import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.write.encode.RowFault;
+import org.questdbsf.spark.write.plan.FlatSchema;
 
 /**
  * Adds the fix to the error of a row that fails its task.

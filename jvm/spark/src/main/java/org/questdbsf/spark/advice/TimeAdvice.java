@@ -12,7 +12,7 @@ import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.TimeValues;
-import org.questdbsf.spark.encode.RowFault;
+import org.questdbsf.spark.write.encode.RowFault;
 
 /**
  * Names the conversion for a timestamp that is text without an offset. The text does not show its

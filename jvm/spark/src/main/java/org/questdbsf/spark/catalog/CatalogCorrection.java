@@ -10,12 +10,15 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.correction.Correction;
-import org.questdbsf.spark.internals.PlanLookup;
+import org.questdbsf.spark.advice.statement.Correction;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.TableNames;
+import org.questdbsf.spark.catalog.table.TableProperties;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.query.PlanLookup;
 
 /** Corrects the options of one refused read or write of the catalog, or the catalog's settings. */
 public final class CatalogCorrection {

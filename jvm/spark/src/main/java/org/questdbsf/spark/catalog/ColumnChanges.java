@@ -28,17 +28,21 @@ import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.internals.Pipelines;
+import org.questdbsf.spark.catalog.catalyst.Pipelines;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.Insertion;
+import org.questdbsf.spark.catalog.table.TableDefinition;
+import org.questdbsf.spark.catalog.table.TableProperties;
 import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.ConstantTime;
-import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.spark.plan.TypesToRecord;
-import org.questdbsf.spark.plan.ZeroFills;
+import org.questdbsf.spark.write.plan.ConstantTime;
+import org.questdbsf.spark.write.plan.SchemaCheck;
+import org.questdbsf.spark.write.plan.SparkType;
+import org.questdbsf.spark.write.plan.TypesToRecord;
+import org.questdbsf.spark.write.plan.ZeroFills;
 
 /** Runs ALTER TABLE. All changes are checked before the first one runs. */
 public final class ColumnChanges {

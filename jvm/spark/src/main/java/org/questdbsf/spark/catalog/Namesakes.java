@@ -7,6 +7,8 @@ import org.apache.spark.sql.connector.catalog.Identifier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.TableNames;
 
 /**
  * Rejects {@code default.t}, which names the table {@code t}, while QuestDB also has a table {@code

@@ -11,14 +11,16 @@ import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.check.SparkRules;
+import org.questdbsf.spark.catalog.catalyst.ToTable;
+import org.questdbsf.spark.catalog.table.ExistingTables;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.Streams;
-import org.questdbsf.spark.internals.ToTable;
-import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.overwrite.Replacement;
+import org.questdbsf.spark.query.WritePlan;
+import org.questdbsf.spark.write.start.SparkRules;
 
 /**
  * The sink of a {@code toTable} whose table is missing. Spark asks the catalog to create that table

@@ -15,8 +15,10 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.internals.Pipelines;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.catalog.catalyst.Pipelines;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.TableProperties;
+import org.questdbsf.spark.write.plan.FlatSchema;
 
 /**
  * The tables of a catalog as a Declarative Pipeline sees them when it brings them up to date.

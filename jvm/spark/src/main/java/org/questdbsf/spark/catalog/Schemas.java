@@ -16,6 +16,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.TableNames;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.staged.request.ReadMark;
 

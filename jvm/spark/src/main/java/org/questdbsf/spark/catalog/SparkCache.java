@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.catalog.table.TableNames;
 import org.questdbsf.spark.internals.Sessions;
 
 /**

@@ -10,14 +10,14 @@ import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.Answer;
-import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.query.PlanLookup;
 
 /**
  * Adds the {@code SET} statement to an error with {@link AdvisedSettings}, which must be among the
- * {@link SessionChoices}, since a statement in SQL takes no options. As a write, it covers the
+ * {@code SessionChoices}, since a statement in SQL takes no options. As a write, it covers the
  * errors of its start and commit.
  */
 public final class SqlSettings implements BatchWrite {

@@ -9,11 +9,15 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.spark.driver.check.SparkRules;
-import org.questdbsf.spark.driver.check.StreamRehearsal;
-import org.questdbsf.spark.internals.StreamPlan;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.ExistingTables;
+import org.questdbsf.spark.catalog.table.TableDefinition;
+import org.questdbsf.spark.catalog.table.TableProperties;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.query.StreamPlan;
+import org.questdbsf.spark.write.start.SparkRules;
+import org.questdbsf.spark.write.start.StreamRehearsal;
 
 /**
  * Creates the table of a first {@code toTable} from the stream's options.

@@ -9,7 +9,9 @@ import org.questdbsf.metadata.Partitioning;
 import org.questdbsf.metadata.RecordedPartitioning;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.TableProperties;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 
 /** The partitioning of a table in the catalog, as one statement sees it. Thread-safe. */

@@ -10,9 +10,9 @@ import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.util.LongAccumulator;
-import org.questdbsf.spark.driver.check.TimeChoice.Bounds;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.write.ForwardingWriter;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.start.TimeChoice.Bounds;
+import org.questdbsf.spark.write.task.ForwardingWriter;
 
 /**
  * Writes rows whose only timestamp was designated without a look at them, so that their source is

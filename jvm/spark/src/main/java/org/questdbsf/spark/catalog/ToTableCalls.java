@@ -3,7 +3,7 @@ package org.questdbsf.spark.catalog;
 import java.util.Optional;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.connector.catalog.Table;
-import org.questdbsf.spark.internals.ToTable;
+import org.questdbsf.spark.catalog.catalyst.ToTable;
 
 /**
  * Recognizes a first {@code toTable} by its three calls on one thread. It asks outside any

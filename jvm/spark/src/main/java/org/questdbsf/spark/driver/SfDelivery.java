@@ -6,6 +6,8 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.VisibilityWait;
 
 /**
  * Waits until written rows can be queried. A write may succeed while its rows wait on disk, or

@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.report.ReadWarning;
 import org.questdbsf.spark.report.SfEvent;
 

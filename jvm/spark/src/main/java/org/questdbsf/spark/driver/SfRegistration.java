@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import org.questdbsf.Stable;
+import org.questdbsf.spark.monitor.HandlerQueue;
 
 /**
  * One handler with its queue and daemon thread. A full queue drops its oldest event, since counters

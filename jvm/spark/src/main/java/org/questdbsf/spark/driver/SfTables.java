@@ -4,7 +4,7 @@ import java.util.Map;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.Stable;
-import org.questdbsf.spark.driver.command.TablePreparation;
+import org.questdbsf.spark.command.TablePreparation;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.statement.ViewSetup;
 

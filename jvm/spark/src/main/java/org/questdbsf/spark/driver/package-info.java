@@ -2,7 +2,7 @@
  * The driver's side of a write: the input and output of the state in {@code
  * org.questdbsf.spark.state}, the public API, and the classes that Python calls by name.
  *
- * <p>Reading order: {@link org.questdbsf.spark.driver.QueryRegistry} with its {@code DriverLoop}
+ * <p>Reading order: {@link org.questdbsf.spark.monitor.QueryRegistry} with its {@code DriverLoop}
  * (the way to the state); {@code WriteRun}, {@code BatchJob}, {@code OutageGate} and {@code
  * DuplicateCheck} (the events of a write); {@code StreamWatch} with {@code SlotLookout} and {@code
  * LastRows} (the events of a stream); {@link org.questdbsf.spark.driver.SfDelivery} with its {@code

@@ -9,7 +9,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /** Remembers which sessions have the connector's rules. */
-final class ExtendedSessions {
+public final class ExtendedSessions {
   /** Spark may meet the extension twice: in its settings, and in the jar's service file. */
   private static final PerContext<Set<Object>> EXTENDED =
       PerContext.of(
@@ -18,11 +18,11 @@ final class ExtendedSessions {
   private ExtendedSessions() {}
 
   /** Returns false if these extensions have the rules already. */
-  static boolean add(SparkSessionExtensions extensions) {
+  public static boolean add(SparkSessionExtensions extensions) {
     return EXTENDED.in(EngineContext.shared()).add(extensions);
   }
 
-  static boolean include(SparkSession session) throws ReflectiveOperationException {
+  public static boolean include(SparkSession session) throws ReflectiveOperationException {
     return EXTENDED.in(EngineContext.shared()).contains(Scala.call(session, "extensions"));
   }
 }

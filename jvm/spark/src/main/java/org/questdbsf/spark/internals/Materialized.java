@@ -15,7 +15,7 @@ public final class Materialized implements AutoCloseable {
   private final Dataset<Row> rows;
 
   /** The first job that reads all rows computes them. */
-  Materialized(Dataset<Row> query) {
+  public Materialized(Dataset<Row> query) {
     this.rows = query.localCheckpoint(/* eager= */ false);
   }
 
@@ -23,16 +23,16 @@ public final class Materialized implements AutoCloseable {
     return rows;
   }
 
-  LogicalPlan plan() {
+  public LogicalPlan plan() {
     return rows.queryExecution().analyzed();
   }
 
   /** Computes the rows now, and returns their number. */
-  long compute() {
+  public long compute() {
     return rdd().count();
   }
 
-  RDD<InternalRow> rdd() {
+  public RDD<InternalRow> rdd() {
     return ((LogicalRDD) plan()).rdd();
   }
 

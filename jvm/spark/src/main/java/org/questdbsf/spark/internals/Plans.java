@@ -22,41 +22,41 @@ import org.apache.spark.sql.types.DataTypes;
 import scala.Option;
 
 /** Builds the parts of plans whose constructors differ among the versions of Spark and Scala. */
-final class Plans {
+public final class Plans {
 
   private Plans() {}
 
   /** Analyzes a plan, and runs it if it is a command. Spark 4 moved ofRows to another class. */
   @SuppressWarnings("unchecked")
-  static Dataset<Row> rows(SparkSession session, LogicalPlan plan) {
+  public static Dataset<Row> rows(SparkSession session, LogicalPlan plan) {
     return (Dataset<Row>) call(session.emptyDataFrame(), "ofRows", session, plan);
   }
 
-  static Expression truth(boolean value) {
+  public static Expression truth(boolean value) {
     return new Literal(value, DataTypes.BooleanType);
   }
 
-  static Expression nullOf(DataType type) {
+  public static Expression nullOf(DataType type) {
     return new Literal(null, type);
   }
 
-  static LogicalPlan project(List<? extends Expression> named, LogicalPlan input) {
+  public static LogicalPlan project(List<? extends Expression> named, LogicalPlan input) {
     return construct(Project.class, Scala.sequence(named), input);
   }
 
   /** Puts more columns after those of a plan. */
-  static LogicalPlan adding(List<Alias> more, LogicalPlan input) {
+  public static LogicalPlan adding(List<Alias> more, LogicalPlan input) {
     List<Expression> all = new ArrayList<>(Trees.output(input));
     all.addAll(more);
     return project(all, input);
   }
 
-  static Alias alias(Expression value, String name) {
+  public static Alias alias(Expression value, String name) {
     return alias(value, name, NamedExpression$.MODULE$.newExprId());
   }
 
   /** Gives a value the name and the identity of a column. */
-  static Alias aliasAs(Expression value, Attribute column) {
+  public static Alias aliasAs(Expression value, Attribute column) {
     return alias(value, column.name(), column.exprId());
   }
 
@@ -66,26 +66,26 @@ final class Plans {
   }
 
   /** A cast that gives null where it would fail or overflow, with and without ANSI mode. */
-  static Expression tryCast(Expression value, DataType type) {
+  public static Expression tryCast(Expression value, DataType type) {
     return tryCast(value, type, Sessions.zoneOfPlan());
   }
 
-  static Expression tryCast(Expression value, DataType type, ZoneId zone) {
+  public static Expression tryCast(Expression value, DataType type, ZoneId zone) {
     Option<String> id = Option.apply(zone.getId());
     return construct(Cast.class, value, type, id, call(EvalMode$.MODULE$, "TRY"));
   }
 
   /** Reads a member that is a sequence. */
-  static <T> List<T> list(Object node, String name, Class<T> element) {
+  public static <T> List<T> list(Object node, String name, Class<T> element) {
     return Scala.list(call(node, name), element);
   }
 
-  static <T> T construct(Class<T> type, Object... arguments) {
+  public static <T> T construct(Class<T> type, Object... arguments) {
     return linked(() -> Scala.construct(type, arguments));
   }
 
   /** As {@link Scala#call}, but lets the method's own exception pass. */
-  static Object call(Object target, String name, Object... arguments) {
+  public static Object call(Object target, String name, Object... arguments) {
     return linked(() -> Scala.call(target, name, arguments));
   }
 

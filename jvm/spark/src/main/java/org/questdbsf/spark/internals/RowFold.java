@@ -14,13 +14,13 @@ import org.apache.spark.sql.catalyst.InternalRow;
  * Sums up rows in one job, without the planning and the shuffle of an aggregate. Its tasks return
  * bytes, which Kryo knows, and which the driver's threads can read without the jar.
  */
-final class RowFold {
+public final class RowFold {
   /** Adds something to a sum, in place. */
-  interface Step<S, T> extends BiConsumer<S, T>, Serializable {}
+  public interface Step<S, T> extends BiConsumer<S, T>, Serializable {}
 
   private RowFold() {}
 
-  static <S extends Serializable> S of(
+  public static <S extends Serializable> S of(
       RDD<InternalRow> rows, S zero, Step<S, InternalRow> addRow, Step<S, S> addPart) {
     byte[] none = SerializationUtils.serialize(zero);
     byte[] sum =

@@ -16,7 +16,7 @@ public final class Scala {
   private Scala() {}
 
   /** Copies any collection of Scala. */
-  static <T> List<T> list(Object collection, Class<T> element) {
+  public static <T> List<T> list(Object collection, Class<T> element) {
     List<T> items = new ArrayList<>();
     for (var each = ((scala.collection.Iterable<?>) collection).iterator(); each.hasNext(); ) {
       items.add(element.cast(each.next()));
@@ -25,7 +25,7 @@ public final class Scala {
   }
 
   /** Copies a list into one of Scala's, which is a sequence in both versions. */
-  static Object sequence(List<?> items) {
+  public static Object sequence(List<?> items) {
     scala.collection.immutable.List<Object> all = scala.collection.immutable.List$.MODULE$.empty();
     for (int i = items.size() - 1; i >= 0; i--) {
       all = all.$colon$colon(items.get(i));
@@ -33,12 +33,12 @@ public final class Scala {
     return all;
   }
 
-  static Object emptyMap() {
+  public static Object emptyMap() {
     return Plans.call(scala.collection.immutable.Map$.MODULE$, "empty");
   }
 
   /** The arguments of a case class, such as a node of a plan. */
-  static Stream<Object> arguments(Object node) {
+  public static Stream<Object> arguments(Object node) {
     Product product = (Product) node;
     return IntStream.range(0, product.productArity()).mapToObj(product::productElement);
   }
@@ -72,12 +72,12 @@ public final class Scala {
   }
 
   /** Reads a private field, which may be that of a superclass. */
-  static Object field(Object target, String name) throws ReflectiveOperationException {
+  public static Object field(Object target, String name) throws ReflectiveOperationException {
     return declared(target, name).get(target);
   }
 
   /** Changes a private field. */
-  static void setField(Object target, String name, Object value)
+  public static void setField(Object target, String name, Object value)
       throws ReflectiveOperationException {
     declared(target, name).set(target, value);
   }
@@ -94,12 +94,13 @@ public final class Scala {
   }
 
   /** Whether an object has a public method that only some releases or classes have. */
-  static boolean has(Object target, String name) {
+  public static boolean has(Object target, String name) {
     return Stream.of(target.getClass().getMethods()).anyMatch(one -> one.getName().equals(name));
   }
 
   /** Calls the public constructor that takes these arguments. A vendor may have added others. */
-  static <T> T construct(Class<T> type, Object... arguments) throws ReflectiveOperationException {
+  public static <T> T construct(Class<T> type, Object... arguments)
+      throws ReflectiveOperationException {
     for (Constructor<?> constructor : type.getConstructors()) {
       Class<?>[] types = constructor.getParameterTypes();
       if (types.length == arguments.length
@@ -111,7 +112,7 @@ public final class Scala {
   }
 
   /** Copies a map of Scala's whose keys and values are texts. */
-  static Map<String, String> texts(Object map) {
+  public static Map<String, String> texts(Object map) {
     Map<String, String> copy = new HashMap<>();
     for (Product pair : list(map, Product.class)) {
       copy.put((String) pair.productElement(0), (String) pair.productElement(1));

@@ -179,7 +179,7 @@ public final class Sessions {
         .orElse(Map.of());
   }
 
-  static QueryExecution running(SparkSession session) {
+  public static QueryExecution running(SparkSession session) {
     String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
     return id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
   }

@@ -190,7 +190,7 @@ public final class Streams {
   }
 
   /** The options of a stream's {@code writeStream}. */
-  static CaseInsensitiveStringMap options(StreamingQuery stream)
+  public static CaseInsensitiveStringMap options(StreamingQuery stream)
       throws ReflectiveOperationException {
     return new CaseInsensitiveStringMap(
         Scala.texts(Scala.field(execution(stream), "extraOptions")));
@@ -226,13 +226,13 @@ public final class Streams {
     return find(session, id).map(Streams::updateMode).orElse(Answer.UNKNOWN) == Answer.YES;
   }
 
-  static Answer updateMode(StreamingQuery stream) {
+  public static Answer updateMode(StreamingQuery stream) {
     return outputMode(stream)
         .map(mode -> Answer.of(OutputMode.Update().equals(mode)))
         .orElse(Answer.UNKNOWN);
   }
 
-  static Optional<OutputMode> outputMode(StreamingQuery stream) {
+  public static Optional<OutputMode> outputMode(StreamingQuery stream) {
     return Hook.MODE.attempt(() -> (OutputMode) Scala.call(execution(stream), "outputMode"));
   }
 
@@ -242,7 +242,8 @@ public final class Streams {
   }
 
   /** The session in which a stream runs its micro-batches. */
-  static SparkSession copyOfSession(StreamingQuery stream) throws ReflectiveOperationException {
+  public static SparkSession copyOfSession(StreamingQuery stream)
+      throws ReflectiveOperationException {
     return (SparkSession) Scala.field(execution(stream), "sparkSessionForStream");
   }
 
@@ -265,12 +266,12 @@ public final class Streams {
     });
   }
 
-  static LogicalPlan plan(StreamingQuery stream) throws ReflectiveOperationException {
+  public static LogicalPlan plan(StreamingQuery stream) throws ReflectiveOperationException {
     return (LogicalPlan) Scala.call(stream, "analyzedPlan");
   }
 
   /** No plan has the trigger, and Spark 3.5 lacks the class of this one. */
-  static Answer isRealTime(SparkSession session, String id) {
+  public static Answer isRealTime(SparkSession session, String id) {
     return find(session, id)
         .flatMap(Streams::trigger)
         .map(trigger ->

@@ -15,37 +15,37 @@ import org.apache.spark.sql.catalyst.trees.TreeNode;
 import org.apache.spark.sql.connector.catalog.functions.ScalarFunction;
 
 /** Reads and rewrites Spark's plans and expressions, without the methods that return sequences. */
-final class Trees {
+public final class Trees {
   private Trees() {}
 
   /** Returns the same node if no child changes. */
-  static <T extends TreeNode<T>> T mapChildren(T node, UnaryOperator<T> change) {
+  public static <T extends TreeNode<T>> T mapChildren(T node, UnaryOperator<T> change) {
     return node.mapChildren(change::apply);
   }
 
   /** Changes each expression of one node of a plan, and each of their parts, innermost first. */
-  static LogicalPlan mapExpressions(LogicalPlan node, UnaryOperator<Expression> change) {
+  public static LogicalPlan mapExpressions(LogicalPlan node, UnaryOperator<Expression> change) {
     return node.mapExpressions(e -> mapUp(e, change));
   }
 
-  static Expression mapUp(Expression expression, UnaryOperator<Expression> change) {
+  public static Expression mapUp(Expression expression, UnaryOperator<Expression> change) {
     return change.apply(mapChildren(expression, child -> mapUp(child, change)));
   }
 
-  static <T extends TreeNode<T>> List<T> children(T node) {
+  public static <T extends TreeNode<T>> List<T> children(T node) {
     List<T> found = new ArrayList<>();
     node.mapChildren(child -> noted(found, child));
     return found;
   }
 
-  static List<Expression> expressions(LogicalPlan node) {
+  public static List<Expression> expressions(LogicalPlan node) {
     List<Expression> found = new ArrayList<>();
     node.mapExpressions(expression -> noted(found, expression));
     return found;
   }
 
   /** The columns of a node's result, in their order. */
-  static List<Attribute> output(LogicalPlan node) {
+  public static List<Attribute> output(LogicalPlan node) {
     try {
       return Scala.list(Scala.call(node, "output"), Attribute.class);
     } catch (ReflectiveOperationException e) {
@@ -59,12 +59,12 @@ final class Trees {
   }
 
   /** Whether a node or one below it meets a condition. */
-  static <T extends TreeNode<T>> boolean exists(T node, Predicate<T> condition) {
+  public static <T extends TreeNode<T>> boolean exists(T node, Predicate<T> condition) {
     return node.exists(condition::test);
   }
 
   /** All nodes of a plan and of its subqueries, each after its inputs. */
-  static List<LogicalPlan> nodes(LogicalPlan plan) {
+  public static List<LogicalPlan> nodes(LogicalPlan plan) {
     List<LogicalPlan> found = new ArrayList<>();
     addNodes(plan, found);
     return found;
@@ -84,7 +84,7 @@ final class Trees {
   }
 
   /** Copies a node with one argument replaced. The constructors differ among Spark's versions. */
-  static LogicalPlan replacing(LogicalPlan node, Object argument, Object replacement) {
+  public static LogicalPlan replacing(LogicalPlan node, Object argument, Object replacement) {
     Object[] all = Scala.arguments(node).toArray();
     // Only the first: a write's target and its query can be the same relation.
     all[IntStream.range(0, all.length).filter(i -> all[i] == argument).findFirst().orElseThrow()] =
@@ -93,7 +93,7 @@ final class Trees {
   }
 
   /** A call of a connector's function, which is the only kind that Spark 3.5 shows to a scan. */
-  static Expression apply(ScalarFunction<?> function, Expression argument) {
+  public static Expression apply(ScalarFunction<?> function, Expression argument) {
     try {
       Object arguments = Scala.call(new IsNull(argument), "children");
       return Scala.construct(ApplyFunctionExpression.class, function, arguments);
@@ -106,7 +106,7 @@ final class Trees {
    * Spark 4 computes the value of a BETWEEN once, in a projection that it cannot plan below a
    * DELETE. This puts that value back where it is used.
    */
-  static Expression inlined(Expression part) {
+  public static Expression inlined(Expression part) {
     List<Expression> children = children(part);
     if (isA(part, "Between")) {
       return children.get(0);

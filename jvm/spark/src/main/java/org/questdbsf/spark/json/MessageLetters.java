@@ -11,7 +11,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.message.MessageLayout;
-import org.questdbsf.spark.encode.JsonText;
+import org.questdbsf.spark.write.encode.JsonText;
 
 /**
  * What a dead letter keeps of a row with a message: the message as it came, the other columns, and

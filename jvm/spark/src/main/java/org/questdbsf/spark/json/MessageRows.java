@@ -30,14 +30,14 @@ import org.questdbsf.message.Sighting;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.MessageColumn;
-import org.questdbsf.spark.plan.SenderSettings;
-import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.write.encode.RowFault;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.MessageColumn;
+import org.questdbsf.spark.write.plan.SenderSettings;
+import org.questdbsf.spark.write.plan.SparkType;
 
 /** Turns the rows of one task into rows of their {@link FlatSchema}. Not thread-safe. */
 public final class MessageRows {

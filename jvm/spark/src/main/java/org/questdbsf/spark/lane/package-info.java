@@ -4,15 +4,15 @@
  * <p>Reading order:
  *
  * <ol>
- *   <li>A task borrows a {@link org.questdbsf.spark.lane.Lane} through {@code TaskLanes}, and
+ *   <li>A task borrows a {@link org.questdbsf.spark.write.lane.Lane} through {@code TaskLanes}, and
  *       writes through {@code TaskRows}. {@code LaneTables} has the lane's blocks, with the help of
  *       {@code TableLookups}, {@code CastOwners} and {@code DeclaredColumns}. {@code FrameRows}
  *       knows which rows are in which frame, and {@code TaskTextColumns} which became text. {@code
  *       LateRules} rejects what the driver could not check.
- *   <li>Pools: {@link org.questdbsf.spark.lane.LanePools} has all state of an executor. A {@code
- *       LanePool} lends the lanes that its {@code LaneOpener} opens, which connect within the
- *       {@code ConnectionBudgets} and buffer within the {@code SegmentBudgets}. {@code PoolUpkeep}
- *       closes what is unused.
+ *   <li>Pools: {@link org.questdbsf.spark.write.pool.LanePools} has all state of an executor. A
+ *       {@code LanePool} lends the lanes that its {@code LaneOpener} opens, which connect within
+ *       the {@code ConnectionBudgets} and buffer within the {@code SegmentBudgets}. {@code
+ *       PoolUpkeep} closes what is unused.
  *   <li>Slots without a lane: each {@code Adopter} of the {@code Adopters} sends such slots and
  *       keeps {@code AdopterRecords}. {@code SlotWatch} accounts for their rows, and {@code
  *       StrandedSlots} explains those that nobody sends. {@code EmptySlots} cleans up, and {@code

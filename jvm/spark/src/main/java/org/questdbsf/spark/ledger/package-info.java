@@ -14,7 +14,7 @@
  * <p>Reading order:
  *
  * <ul>
- *   <li>Read {@link org.questdbsf.spark.ledger.StreamChecks} first. It takes {@code LedgerInput},
+ *   <li>Read {@link org.questdbsf.spark.losses.StreamChecks} first. It takes {@code LedgerInput},
  *       runs three checks through {@code KeeperTasks}, and publishes {@code Findings}. {@code
  *       RunState} says how far the run has come.
  *   <li>{@code LedgerKeeper} is the check for lost transactions and slots. Its {@code Ledger} ties

@@ -8,9 +8,11 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.MetadataBuilder;
 import org.questdbsf.Stable;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.json.frame.ParseFunction;
+import org.questdbsf.spark.json.frame.ParserCatalog;
 import org.questdbsf.spark.options.ParserOptions;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.FlatSchema;
 
 /** Parses a column of JSON messages by the sink's rules, in a batch or a stream. */
 @Stable

@@ -1,18 +1,19 @@
 /**
  * The write plan: derived from options and schema before the first row, and sent to the executors.
  *
- * <p>Reading order: {@link org.questdbsf.spark.plan.FlatSchema} (structs and names) and {@code
- * ImpliedOptions}; {@link org.questdbsf.spark.plan.SchemaCheck} with {@code TypeChoice}, {@link
- * org.questdbsf.spark.plan.SparkType} and {@link org.questdbsf.convert.ColumnType}; its result
- * {@link org.questdbsf.spark.plan.RowPlan}, with a {@code ColumnPlan} per column; {@link
- * org.questdbsf.spark.plan.SenderSettings} (the sink's options as the engine's); {@link
- * org.questdbsf.spark.plan.LaneSettings}, which holds all of it; {@code TaskSlots} (how many tasks
- * run at once on an executor); {@code DuplicateWarning} (whose advice depends on the settings).
+ * <p>Reading order: {@link org.questdbsf.spark.write.plan.FlatSchema} (structs and names) and
+ * {@code ImpliedOptions}; {@link org.questdbsf.spark.write.plan.SchemaCheck} with {@code
+ * TypeChoice}, {@link org.questdbsf.spark.write.plan.SparkType} and {@link
+ * org.questdbsf.convert.ColumnType}; its result {@link org.questdbsf.spark.write.plan.RowPlan},
+ * with a {@code ColumnPlan} per column; {@link org.questdbsf.spark.write.plan.SenderSettings} (the
+ * sink's options as the engine's); {@link org.questdbsf.spark.write.plan.LaneSettings}, which holds
+ * all of it; {@code TaskSlots} (how many tasks run at once on an executor); {@code
+ * DuplicateWarning} (whose advice depends on the settings).
  *
- * <p>{@link org.questdbsf.spark.plan.TypesToRecord} says which new columns get a recorded type, and
- * {@link org.questdbsf.spark.plan.RecordedColumns} fits a plan to those that have one. {@link
- * org.questdbsf.spark.plan.IdleOptions} finds options that apply to no column, and {@link
- * org.questdbsf.spark.plan.TextColumns} the columns that a table stores as text.
+ * <p>{@link org.questdbsf.spark.write.plan.TypesToRecord} says which new columns get a recorded
+ * type, and {@link org.questdbsf.spark.write.plan.RecordedColumns} fits a plan to those that have
+ * one. {@link org.questdbsf.spark.checks.IdleOptions} finds options that apply to no column, and
+ * {@link org.questdbsf.spark.write.plan.TextColumns} the columns that a table stores as text.
  *
  * <p>{@code ConversionAdvice} names the conversion for a refused column. {@code Moves} recognizes a
  * restart with another address or login. {@code RowGuards} has the checks that are left to tasks.

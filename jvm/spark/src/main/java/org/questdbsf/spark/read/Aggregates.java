@@ -28,7 +28,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.AggregateSql;
 import org.questdbsf.read.Conditions;
 import org.questdbsf.read.Select;
-import org.questdbsf.spark.internals.DateTrunc;
+import org.questdbsf.spark.read.catalyst.DateTrunc;
 
 /**
  * An aggregation that a server computes in parts, which Spark merges.

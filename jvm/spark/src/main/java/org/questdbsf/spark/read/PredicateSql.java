@@ -28,19 +28,19 @@ import org.questdbsf.read.Translation;
  */
 public final class PredicateSql {
   /** Deeper parts of a tree are left to Spark, because servers compile filters by recursion. */
-  static final int MAX_DEPTH = 64;
+  public static final int MAX_DEPTH = 64;
 
   /** Longer conditions are left to Spark, because servers limit the size of a request. */
-  static final int MAX_CHARACTERS = 32_000;
+  public static final int MAX_CHARACTERS = 32_000;
 
-  static final Map<String, String> MIRRORED =
+  public static final Map<String, String> MIRRORED =
       Map.of("<", ">", "<=", ">=", ">", "<", ">=", "<=", "=", "=", "<>", "<>", "<=>", "<=>");
 
   private final Map<String, ReadColumn> columns;
   private final Function<ReadColumn, Optional<Conditions>> conditions;
 
   /** A method such as {@link PredicateSql#translate}. */
-  interface Translator {
+  public interface Translator {
     Optional<Translation> apply(
         Predicate predicate, Map<String, ReadColumn> columns, String designated);
   }
@@ -66,7 +66,7 @@ public final class PredicateSql {
   }
 
   /** Translates for a statement that removes rows, which must check the length itself. */
-  static Translator exact(ValueLists lists) {
+  public static Translator exact(ValueLists lists) {
     return (predicate, columns, designated) ->
         new PredicateSql(
                 columns, one -> ExactConditions.of(one, one.name().equals(designated), lists))

@@ -17,7 +17,7 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.ServerColumn;
-import org.questdbsf.spark.internals.DateTrunc;
+import org.questdbsf.spark.read.catalyst.DateTrunc;
 
 /**
  * A column of a table or query, and how Spark sees it.

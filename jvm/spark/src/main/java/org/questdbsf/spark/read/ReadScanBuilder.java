@@ -31,9 +31,9 @@ import org.questdbsf.read.Select;
 import org.questdbsf.read.TableFeatures;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.Translation;
-import org.questdbsf.spark.internals.PushdownRule;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.read.catalyst.PushdownRule;
 
 /**
  * Pushes down the parts of a Spark query for which the server gives the same result as Spark.
@@ -45,7 +45,7 @@ import org.questdbsf.spark.options.ReadOptions;
  * <p>Spark always orders texts and UUIDs itself, and checks comparisons of floating-point numbers
  * again. A live view counts as an unknown feature.
  */
-final class ReadScanBuilder
+public final class ReadScanBuilder
     implements SupportsPushDownRequiredColumns,
         SupportsPushDownV2Filters,
         SupportsPushDownLimit,
@@ -126,7 +126,7 @@ final class ReadScanBuilder
   }
 
   /** What a predicate would become on a table without any feature. */
-  Optional<Translation> atBest(Predicate predicate, PredicateSql.Translator translator) {
+  public Optional<Translation> atBest(Predicate predicate, PredicateSql.Translator translator) {
     return pushesToTable()
         ? translator.apply(predicate, comparable(false), designated)
         : Optional.empty();
@@ -137,7 +137,7 @@ final class ReadScanBuilder
   }
 
   /** What a predicate becomes on this table; empty if it is left to Spark. */
-  Optional<Translation> translate(Predicate predicate, PredicateSql.Translator translator) {
+  public Optional<Translation> translate(Predicate predicate, PredicateSql.Translator translator) {
     Optional<Translation> best = atBest(predicate, translator);
     if (best.isEmpty()) {
       return best;

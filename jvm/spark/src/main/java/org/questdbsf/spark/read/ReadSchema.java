@@ -51,7 +51,7 @@ import org.slf4j.Logger;
  * symbols}, a query or a view is tested too, also for numbers that do not fit, such as a sum. Each
  * test runs the query once more. The user's schema is always obeyed.
  */
-final class ReadSchema {
+public final class ReadSchema {
   private static final Logger LOG = EscapingLogger.of(ReadSchema.class);
   private static final int FIRST_ROWS = 10_000;
   private static final Set<QwpType> INTEGERS =
@@ -119,7 +119,7 @@ final class ReadSchema {
   }
 
   /** The columns that Spark sees. */
-  List<ReadColumn> shown() {
+  public List<ReadColumn> shown() {
     return shown;
   }
 
@@ -328,7 +328,7 @@ final class ReadSchema {
   }
 
   /** Rejects the use of a column that this Spark would compare without its collation. */
-  void requireCollation(ReadColumn column) {
+  public void requireCollation(ReadColumn column) {
     if (uncollated.containsKey(column.name())) {
       throw new SfException(
               ErrorCode.TYPE_UNSUPPORTED,

@@ -46,11 +46,11 @@ import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.IgnoredWarnings;
 import org.questdbsf.spark.internals.CancellableWait;
-import org.questdbsf.spark.internals.StreamedReads;
-import org.questdbsf.spark.internals.ViewInserts;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.read.catalyst.StreamedReads;
+import org.questdbsf.spark.read.catalyst.ViewInserts;
 import org.questdbsf.spark.report.ReadWait;
 import org.questdbsf.spark.report.ReadWarning;
 
@@ -306,7 +306,7 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
     return ids.stream().toArray(MetadataColumn[]::new);
   }
 
-  static StructType schemaOf(List<ReadColumn> columns) {
+  public static StructType schemaOf(List<ReadColumn> columns) {
     return new StructType(columns.stream().map(ReadColumn::field).toArray(StructField[]::new));
   }
 
@@ -390,7 +390,7 @@ public final class ReadTable implements SupportsRead, SupportsMetadataColumns, O
     return shape;
   }
 
-  ReadSchema readSchema() {
+  public ReadSchema readSchema() {
     return columns;
   }
 

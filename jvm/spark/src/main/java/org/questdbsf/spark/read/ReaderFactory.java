@@ -20,7 +20,7 @@ import org.questdbsf.read.ScanRuns;
 import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.SourceWait;
 import org.questdbsf.runtime.IgnoredWarnings;
-import org.questdbsf.spark.internals.QuestDbRead;
+import org.questdbsf.spark.query.QuestDbRead;
 
 /**
  * Opens the reader of a {@link ReadPartition} on an executor.

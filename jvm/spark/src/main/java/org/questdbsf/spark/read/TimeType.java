@@ -12,7 +12,7 @@ import org.questdbsf.spark.internals.NanosTimestamps;
  * so they are known by name and reached by reflection.
  */
 public final class TimeType {
-  static final long MICRO = 1_000;
+  public static final long MICRO = 1_000;
   static final long DAY = 86_400_000_000_000L;
 
   private static final Pattern NANOS = Pattern.compile("(?i)timestamp_[ln]tz\\(([789])\\)");

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.spark.catalog.CatalogOptions;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
 import org.questdbsf.spark.internals.SessionSettings;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOptions;

@@ -18,9 +18,9 @@
  * <p>Reading order:
  *
  * <ol>
- *   <li>Updates: {@link org.questdbsf.spark.state.DriverState} applies each update at a {@code
- *       Moment}. {@code ReportMerger} takes the executors' reports, and {@code LatestEvents} keeps
- *       what was announced.
+ *   <li>Updates: {@link org.questdbsf.spark.monitor.state.DriverState} applies each update at a
+ *       {@code Moment}. {@code ReportMerger} takes the executors' reports, and {@code LatestEvents}
+ *       keeps what was announced.
  *   <li>Queries: {@code QueryTable} holds and evicts each {@code QueryState}, which is a query as
  *       its user knows it. A write has a {@code WriteSpec} and a {@code WriteState}. A {@code
  *       Destination} is a query's use of a {@code LaneGroup}, with an {@code ExecutorLink} for each

@@ -5,13 +5,13 @@ import java.util.function.Function;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.advice.RowAdvice;
-import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.lane.SlotLogs;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.write.MistakeObserver;
+import org.questdbsf.spark.checks.MistakeObserver;
+import org.questdbsf.spark.store.SlotLogs;
 import org.questdbsf.spark.write.WriteFeatures;
 import org.questdbsf.spark.write.WriteObserver;
+import org.questdbsf.spark.write.encode.RowFault;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.pool.LanePools;
 
 /** Connects a write to store-and-forward, to the checks that observe it, and to the advice. */
 public enum Features implements WriteFeatures {

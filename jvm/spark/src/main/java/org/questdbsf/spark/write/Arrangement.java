@@ -6,14 +6,14 @@ import java.util.List;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.spark.rowid.RandomColumns;
+import org.questdbsf.spark.write.rowid.RandomColumns;
 
 /**
  * The distribution and order that {@code exactly_once} or {@code version_column} has asked of
  * Spark.
  *
  * @param keys the columns whose equal values must meet in one task, each as a path of ordinals
- * @param parallelism the number of tasks, unless {@link TinyTasks} has chosen fewer
+ * @param parallelism the number of tasks, unless {@code TinyTasks} has chosen fewer
  */
 public record Arrangement(List<List<Integer>> keys, int parallelism, RandomColumns random)
     implements Serializable {

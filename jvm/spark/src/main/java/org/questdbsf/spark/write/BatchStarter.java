@@ -3,17 +3,17 @@ package org.questdbsf.spark.write;
 import java.util.Optional;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.streaming.StreamingQuery;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.driver.check.MicroBatches;
-import org.questdbsf.spark.driver.check.RowIdClaims;
-import org.questdbsf.spark.driver.check.SparkRules;
-import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.write.start.MicroBatches;
+import org.questdbsf.spark.write.start.RowIdClaims;
+import org.questdbsf.spark.write.start.SparkRules;
+import org.questdbsf.spark.write.start.StartCheck;
 
 /**
  * Checks a batch write against the rules of its save mode, and creates its run.

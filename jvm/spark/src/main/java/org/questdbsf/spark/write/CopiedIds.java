@@ -8,20 +8,20 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.spark.internals.ColumnOrigin;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.RowGuards;
+import org.questdbsf.spark.query.ColumnOrigin;
 import org.questdbsf.spark.read.OwnReads;
-import org.questdbsf.spark.rowid.NullIds;
-import org.questdbsf.spark.rowid.NullKafkaKeys;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.RowGuards;
+import org.questdbsf.spark.write.rowid.NullIds;
+import org.questdbsf.spark.write.rowid.NullKafkaKeys;
 
 /**
  * Rejects an append whose {@code sf_row_id} or {@link KafkaKeys} come from its own table without
  * the user's asking. A row that is derived from a stored one would replace it.
  */
-final class CopiedIds {
+public final class CopiedIds {
   private CopiedIds() {}
 
   /**
@@ -89,7 +89,7 @@ final class CopiedIds {
   }
 
   /** How the rows of an append get IDs of their own. */
-  static String renewal(LaneSettings settings) {
+  public static String renewal(LaneSettings settings) {
     return settings.isInStream()
         ? "drop the column sf_row_id and set exactly_once=on"
         : "fill the column sf_row_id with uuid() and set atomic=on";

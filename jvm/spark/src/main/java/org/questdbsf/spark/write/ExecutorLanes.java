@@ -8,14 +8,14 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.net.ConnectionBudget;
-import org.questdbsf.spark.driver.watch.WorkedPaths;
 import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.monitor.state.WriteSpec;
+import org.questdbsf.spark.monitor.watch.WorkedPaths;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.Parcel;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.spark.state.WriteSpec;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.TaskSlots;
 
 /** Reaches a run's lanes: by a call in local mode, and by a short job on a cluster. */
 final class ExecutorLanes implements WriteSpec.Lanes {

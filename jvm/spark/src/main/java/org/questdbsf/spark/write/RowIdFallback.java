@@ -3,10 +3,10 @@ package org.questdbsf.spark.write;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.check.StartCheck;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.rowid.NullIds;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.rowid.NullIds;
+import org.questdbsf.spark.write.start.StartCheck;
 
 /**
  * Runs a {@link StartCheck}, and again with the column {@code sf_row_id} if an overwrite may lack

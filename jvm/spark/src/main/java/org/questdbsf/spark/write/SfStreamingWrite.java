@@ -14,11 +14,18 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.driver.commit.StagedRun;
-import org.questdbsf.spark.internals.GatherRule;
+import org.questdbsf.spark.deadletter.write.BadMessages;
+import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.monitor.WriteRun;
+import org.questdbsf.spark.query.GatherRule;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.staged.StagedRun;
+import org.questdbsf.spark.write.commit.ExactCommit;
+import org.questdbsf.spark.write.commit.TaskCommits;
+import org.questdbsf.spark.write.gather.TaskShape;
+import org.questdbsf.spark.write.gather.TinyTasks;
+import org.questdbsf.spark.write.task.SfCommitMessage;
+import org.questdbsf.spark.write.task.TaskResults;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. */

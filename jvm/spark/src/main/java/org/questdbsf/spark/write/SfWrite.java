@@ -4,12 +4,14 @@ import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.driver.commit.StagedRun;
 import org.questdbsf.spark.internals.Accumulators;
-import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.WriteRun;
+import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
+import org.questdbsf.spark.staged.StagedRun;
+import org.questdbsf.spark.write.commit.ExactCommit;
+import org.questdbsf.spark.write.task.TaskResults;
 import org.questdbsf.staged.request.Replaced;
 
 /**

@@ -6,9 +6,10 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
 import org.questdbsf.metadata.HiddenTime;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.overwrite.OverwriteMode;
+import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.staged.request.Replaced;
 
 /**

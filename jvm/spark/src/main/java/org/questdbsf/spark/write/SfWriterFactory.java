@@ -19,26 +19,46 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.order.Stamp;
 import org.questdbsf.sender.BuildInfo;
-import org.questdbsf.spark.driver.watch.WorkedPaths;
+import org.questdbsf.spark.deadletter.executor.RowDeadLetters;
+import org.questdbsf.spark.deadletter.write.BadMessages;
+import org.questdbsf.spark.deadletter.write.DeadLetterPolicy;
 import org.questdbsf.spark.internals.Hook;
-import org.questdbsf.spark.internals.OwnShuffle;
 import org.questdbsf.spark.internals.ShuffleKeys;
 import org.questdbsf.spark.json.MessageRows;
-import org.questdbsf.spark.lane.Holding;
-import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.lane.RowDeadLetters;
-import org.questdbsf.spark.lane.TaskLanes;
+import org.questdbsf.spark.json.write.MessageInput;
+import org.questdbsf.spark.monitor.watch.WorkedPaths;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.query.OwnShuffle;
 import org.questdbsf.spark.report.BatchPlace;
-import org.questdbsf.spark.rowid.NullIds;
-import org.questdbsf.spark.rowid.NullKafkaKeys;
-import org.questdbsf.spark.rowid.OrderedWriter;
-import org.questdbsf.spark.rowid.RowIds;
+import org.questdbsf.spark.write.lane.Holding;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.pool.LanePools;
+import org.questdbsf.spark.write.pool.TaskLanes;
+import org.questdbsf.spark.write.rowid.NullIds;
+import org.questdbsf.spark.write.rowid.NullKafkaKeys;
+import org.questdbsf.spark.write.rowid.OrderedWriter;
+import org.questdbsf.spark.write.rowid.RowIds;
+import org.questdbsf.spark.write.task.FailPolicy;
+import org.questdbsf.spark.write.task.ForwardingWriter;
+import org.questdbsf.spark.write.task.GatheredWriter;
+import org.questdbsf.spark.write.task.InputPosition;
+import org.questdbsf.spark.write.task.KillableWriter;
+import org.questdbsf.spark.write.task.LaneWriter;
+import org.questdbsf.spark.write.task.LingeringWriter;
+import org.questdbsf.spark.write.task.PlacementWriter;
+import org.questdbsf.spark.write.task.PlainInput;
+import org.questdbsf.spark.write.task.RowErrorPolicy;
+import org.questdbsf.spark.write.task.RowInput;
+import org.questdbsf.spark.write.task.SfDataWriter;
+import org.questdbsf.spark.write.task.TaskErrors;
+import org.questdbsf.spark.write.task.TaskIds;
+import org.questdbsf.spark.write.task.TaskObserver;
+import org.questdbsf.spark.write.task.TaskResults;
+import org.questdbsf.spark.write.task.WriteTask;
 
 /** Creates each task's writer. Serialized to the executors. */
-final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
+public final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
   private static final long serialVersionUID = 1L;
 
   private final WriteFeatures features;
@@ -140,7 +160,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   }
 
   /** Builds the writer inside all decorators. Chooses its input and its policy for bad rows. */
-  static SfDataWriter innermost(WriteFeatures features, WriteTask task, TaskIds ids) {
+  public static SfDataWriter innermost(WriteFeatures features, WriteTask task, TaskIds ids) {
     LaneSettings settings = task.settings();
     TaskLanes lanes = new TaskLanes(task.pools(), settings);
     InputPosition position = new InputPosition(task);

@@ -26,12 +26,13 @@ import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.internals.WritePlan;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.read.OwnReads;
-import org.questdbsf.spark.rowid.RandomColumns;
-import org.questdbsf.spark.rowid.RowIdOrder;
+import org.questdbsf.spark.write.gather.TinyTasks;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.SparkType;
+import org.questdbsf.spark.write.rowid.RandomColumns;
+import org.questdbsf.spark.write.rowid.RowIdOrder;
 
 /**
  * A write whose rows Spark shuffles first. All reads then end before the first row is written, so

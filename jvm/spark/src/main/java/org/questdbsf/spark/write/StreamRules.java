@@ -9,17 +9,17 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.RunMemory;
-import org.questdbsf.spark.driver.check.SparkRules;
-import org.questdbsf.spark.driver.check.StartCheck;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
-import org.questdbsf.spark.ledger.LedgerFiles;
-import org.questdbsf.spark.ledger.RowIdOwners;
-import org.questdbsf.spark.ledger.StreamTables;
+import org.questdbsf.spark.losses.LedgerFiles;
+import org.questdbsf.spark.losses.RowIdOwners;
+import org.questdbsf.spark.losses.StreamTables;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.RunMemory;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.write.start.SparkRules;
+import org.questdbsf.spark.write.start.StartCheck;
 import org.slf4j.Logger;
 
 /**

@@ -1,14 +1,14 @@
 package org.questdbsf.spark.write;
 
 import javax.annotation.Nullable;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.driver.check.SparkRules;
-import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.Answer;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.WriteRun;
+import org.questdbsf.spark.monitor.ui.QuestDbTab;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.ui.QuestDbTab;
+import org.questdbsf.spark.write.start.SparkRules;
+import org.questdbsf.spark.write.start.StartCheck;
 
 /** Finds the run of a micro-batch. The first micro-batch checks the stream and begins that run. */
 record StreamStarter(WriteRequest request, WriteChecks checks, @Nullable Arrangement arrangement) {

@@ -12,14 +12,14 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.FlatSchema;
-import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.spark.rowid.RandomColumns;
+import org.questdbsf.spark.query.WritePlan;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.SchemaCheck;
+import org.questdbsf.spark.write.plan.SparkType;
+import org.questdbsf.spark.write.rowid.RandomColumns;
 
 /**
  * Makes the newest version of a key the last that is sent: one task gets all versions, in order.

@@ -4,14 +4,14 @@ import java.io.UncheckedIOException;
 import org.apache.spark.SparkContext;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.LogContext;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.CancellableWait;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.state.WriteFailure;
+import org.questdbsf.spark.monitor.ui.QuestDbTab;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.state.WriteFailure;
-import org.questdbsf.spark.ui.QuestDbTab;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.start.StartCheck;
 import org.questdbsf.staged.ending.TargetState;
 
 /**

@@ -3,9 +3,9 @@ package org.questdbsf.spark.write;
 import java.io.Serializable;
 import java.time.ZoneId;
 import java.util.function.Function;
-import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.write.encode.RowFault;
+import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.pool.LanePools;
 
 /**
  * What a write takes from outside its own packages. The write only knows these interfaces, and

@@ -2,9 +2,11 @@ package org.questdbsf.spark.write;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.driver.watch.JobWatch;
-import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.monitor.WriteRun;
+import org.questdbsf.spark.monitor.watch.JobWatch;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.task.SfCommitMessage;
+import org.questdbsf.spark.write.task.TaskObserver;
 
 /** Sees the batches of a write, and may warn of them. It neither changes nor fails a write. */
 public interface WriteObserver {

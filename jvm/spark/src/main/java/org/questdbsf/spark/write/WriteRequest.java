@@ -3,9 +3,9 @@ package org.questdbsf.spark.write;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.staged.request.Replaced;
 
 /**

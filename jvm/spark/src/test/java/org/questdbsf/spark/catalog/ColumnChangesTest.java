@@ -19,6 +19,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.TestSpark;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.ExistingTables;
 
 /** An ALTER TABLE that is refused runs none of its changes. */
 @ExtendWith(TestSpark.class)

@@ -4,11 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Reads the options that a test writes as {@code key=value; key=value}. */
-final class OptionPairs {
+public final class OptionPairs {
   private OptionPairs() {}
 
   /** Null, which is an empty cell of a table of cases, stands for no options. */
-  static Map<String, String> parse(String text) {
+  public static Map<String, String> parse(String text) {
     Map<String, String> options = new HashMap<>();
     if (text != null) {
       for (String pair : text.split(";")) {

@@ -21,13 +21,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.TestSpark;
-import org.questdbsf.spark.driver.check.StartCheck;
+import org.questdbsf.spark.catalog.table.CatalogOptions;
+import org.questdbsf.spark.catalog.table.Insertion;
+import org.questdbsf.spark.catalog.table.TableProperties;
 import org.questdbsf.spark.internals.Answer;
-import org.questdbsf.spark.internals.StreamPlan;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.query.StreamPlan;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.SenderSettings;
+import org.questdbsf.spark.write.start.StartCheck;
 
 /** The table that a first {@code toTable} creates from its stream's options. No stream runs. */
 @ExtendWith(TestSpark.class)

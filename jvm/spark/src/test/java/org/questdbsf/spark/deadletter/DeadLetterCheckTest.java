@@ -11,7 +11,7 @@ import org.apache.spark.SparkConf;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.write.plan.Planned;
 
 class DeadLetterCheckTest {
   private static void check(SparkConf conf, String path, String... options) throws IOException {

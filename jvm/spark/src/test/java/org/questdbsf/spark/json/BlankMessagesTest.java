@@ -16,9 +16,9 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.write.encode.RowFault;
+import org.questdbsf.spark.write.plan.FlatSchema;
 
 /** Each message is given in hexadecimal, and is tried in a text column and in a binary column. */
 class BlankMessagesTest {

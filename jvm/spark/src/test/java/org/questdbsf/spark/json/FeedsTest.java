@@ -15,7 +15,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.RowReceiver;
-import org.questdbsf.spark.write.OneTask;
+import org.questdbsf.spark.write.task.OneTask;
 
 /**
  * Feeds are written by options alone, and a field that does not match its messages is never silent.

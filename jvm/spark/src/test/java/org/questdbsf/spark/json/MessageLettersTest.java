@@ -26,8 +26,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.ShownRows;
-import org.questdbsf.spark.plan.RowPlan;
-import org.questdbsf.spark.write.OneTask;
+import org.questdbsf.spark.write.plan.RowPlan;
+import org.questdbsf.spark.write.task.OneTask;
 
 /**
  * The letter that a task writes for a message has all that a replay needs to store the missing

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.encode.JsonText;
-import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.write.encode.JsonText;
+import org.questdbsf.spark.write.encode.RowFault;
+import org.questdbsf.spark.write.plan.FlatSchema;
 
 class MessageRowsTest {
   private static MessageRows rows(String schema) {

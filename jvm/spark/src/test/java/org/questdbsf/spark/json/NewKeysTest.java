@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.Warning;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.FlatSchema;
 
 class NewKeysTest {
   private final NewKeys watch = new NewKeys();

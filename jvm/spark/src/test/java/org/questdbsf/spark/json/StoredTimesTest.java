@@ -15,7 +15,7 @@ import org.questdbsf.command.DrainCommand;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.spark.Relay;
 import org.questdbsf.spark.ShownRows;
-import org.questdbsf.spark.write.OneTask;
+import org.questdbsf.spark.write.task.OneTask;
 
 /** A message's time that is stored in an outage keeps its digits until its column is known. */
 class StoredTimesTest extends WithTestServer {

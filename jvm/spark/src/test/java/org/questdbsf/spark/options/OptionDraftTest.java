@@ -16,7 +16,7 @@ import org.questdbsf.config.ConnectString;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.Errors;
-import org.questdbsf.spark.correction.Correction;
+import org.questdbsf.spark.advice.statement.Correction;
 
 class OptionDraftTest {
   private static OptionDraft draft(String key, String value) {

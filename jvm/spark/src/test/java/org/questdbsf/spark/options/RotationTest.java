@@ -33,7 +33,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.spark.Await;
-import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.write.plan.SenderSettings;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.testserver.TestServer;
 import org.questdbsf.testserver.TestServerOptions;

@@ -19,7 +19,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.spark.Errors;
-import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.write.plan.SenderSettings;
 
 class SfOptionsTest {
   /** A valid set of options with changes; a value of null takes the option away. */

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.annotation.Nullable;
+import org.questdbsf.spark.monitor.state.Caller;
+import org.questdbsf.spark.monitor.state.QuerySnapshot;
+import org.questdbsf.spark.monitor.state.QueryState;
+import org.questdbsf.spark.monitor.state.QueryTable;
+import org.questdbsf.spark.monitor.state.Visibility;
+import org.questdbsf.spark.monitor.state.WrittenTables;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.spark.state.Caller;
-import org.questdbsf.spark.state.QuerySnapshot;
-import org.questdbsf.spark.state.QueryState;
-import org.questdbsf.spark.state.QueryTable;
-import org.questdbsf.spark.state.Visibility;
-import org.questdbsf.spark.state.WrittenTables;
 
 /**
  * One call of {@code await_visible}: the steps of {@code VisibilityWait}, while the world goes on.

@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import javax.annotation.Nullable;
-import org.questdbsf.spark.ledger.Alarm;
-import org.questdbsf.spark.ledger.LedgerStorage;
+import org.questdbsf.spark.losses.Alarm;
+import org.questdbsf.spark.losses.LedgerStorage;
 
 /** The storage of a stream's ledger, which fails while the world says so. */
 final class Checkpoint implements LedgerStorage {

@@ -10,7 +10,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.questdbsf.spark.state.DriverState;
+import org.questdbsf.spark.monitor.state.DriverState;
 
 /** Counts the objects that a driver's state holds, whichever field holds them. */
 final class Footprint {

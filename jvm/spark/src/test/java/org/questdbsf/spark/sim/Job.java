@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import javax.annotation.Nullable;
-import org.questdbsf.spark.ledger.BatchStart;
-import org.questdbsf.spark.ledger.StreamChecks;
+import org.questdbsf.spark.losses.BatchStart;
+import org.questdbsf.spark.losses.StreamChecks;
+import org.questdbsf.spark.monitor.state.Caller;
+import org.questdbsf.spark.monitor.state.DriverState;
+import org.questdbsf.spark.monitor.state.QueryState;
+import org.questdbsf.spark.monitor.state.WriteSpec;
+import org.questdbsf.spark.monitor.state.WriteState;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.spark.state.Caller;
-import org.questdbsf.spark.state.DriverState;
-import org.questdbsf.spark.state.QueryState;
-import org.questdbsf.spark.state.WriteSpec;
-import org.questdbsf.spark.state.WriteState;
 
 /**
  * A user's stream, or series of batch writes. Sends the events that {@code StreamWatch} and {@code

@@ -9,7 +9,7 @@ import javax.annotation.Nullable;
 import org.questdbsf.audit.LogAudit.Result;
 import org.questdbsf.audit.Mark;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.spark.ledger.Audits;
+import org.questdbsf.spark.losses.Audits;
 
 /** Answers a ledger's questions from the logs of a job's tables. */
 final class ModelAudits implements Audits {

@@ -2,11 +2,11 @@ package org.questdbsf.spark.sim;
 
 import java.util.List;
 import java.util.Optional;
+import org.questdbsf.spark.monitor.state.QuerySnapshot;
+import org.questdbsf.spark.monitor.state.QueryState;
+import org.questdbsf.spark.monitor.state.WriteSpec;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.spark.state.QuerySnapshot;
-import org.questdbsf.spark.state.QueryState;
-import org.questdbsf.spark.state.WriteSpec;
 
 /** Compares what the driver says with what has happened in the model. */
 final class Oracle {

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.Planned;
 
 /** The way of a job's rows to one table: the settings, the slots, and the table's log. */
 final class Route {

@@ -2,8 +2,11 @@ package org.questdbsf.spark.sim;
 
 import java.util.List;
 import javax.annotation.Nullable;
-import org.questdbsf.spark.ledger.Findings;
-import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.losses.Findings;
+import org.questdbsf.spark.monitor.state.DriverState;
+import org.questdbsf.spark.monitor.state.QueryState;
+import org.questdbsf.spark.monitor.state.WriteSpec;
+import org.questdbsf.spark.monitor.state.WriteState;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
@@ -11,10 +14,7 @@ import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.spark.state.DriverState;
-import org.questdbsf.spark.state.QueryState;
-import org.questdbsf.spark.state.WriteSpec;
-import org.questdbsf.spark.state.WriteState;
+import org.questdbsf.spark.write.plan.LaneSettings;
 
 /** Batch writes, or the writes of one {@code foreachBatch}, to a table of no job. Some fail. */
 final class UnrelatedWrites {

@@ -22,16 +22,16 @@ import javax.annotation.Nullable;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.ManualClock;
-import org.questdbsf.spark.ledger.Scheduler;
+import org.questdbsf.spark.losses.Scheduler;
+import org.questdbsf.spark.monitor.state.DriverState;
+import org.questdbsf.spark.monitor.state.Moment;
+import org.questdbsf.spark.monitor.state.QueryState;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.Verdict;
-import org.questdbsf.spark.state.DriverState;
-import org.questdbsf.spark.state.Moment;
-import org.questdbsf.spark.state.QueryState;
 import org.questdbsf.status.SenderState;
 
 /** One seed: a driver, its jobs and executors, a server and a storage, on one thread and clock. */

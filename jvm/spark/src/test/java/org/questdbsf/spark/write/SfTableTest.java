@@ -25,15 +25,15 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.questdbsf.spark.TestSpark;
-import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.internals.Answer;
-import org.questdbsf.spark.internals.ColumnOrigin;
-import org.questdbsf.spark.internals.StreamPlan;
-import org.questdbsf.spark.internals.WritePlan;
+import org.questdbsf.spark.monitor.QueryRegistry;
+import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.query.ColumnOrigin;
+import org.questdbsf.spark.query.StreamPlan;
+import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.wiring.Features;
+import org.questdbsf.spark.write.plan.Planned;
 
 /** A table serves several runs, as it does when a catalog holds it. */
 @ExtendWith(TestSpark.class)

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.Errors;
-import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.wiring.Features;
+import org.questdbsf.spark.write.plan.Planned;
 
 class SfWriterFactoryTest {
   private static final String HERE = BuildInfo.loaded().version();

@@ -1,7 +1,7 @@
 /**
  * The checks before a write's first row.
  *
- * <p>Read {@link org.questdbsf.spark.driver.check.StartCheck} first. It applies {@code SparkRules}
+ * <p>Read {@link org.questdbsf.spark.write.start.StartCheck} first. It applies {@code SparkRules}
  * and {@code ForeachBatchRules}, words a {@code ConnectRefusal}, and gives a {@code WritePreview}
  * without a write. {@code MicroBatches} finds the stream of a write in {@code foreachBatch}, and
  * {@code RowIdClaims} keeps the row ids of its writes apart. {@code GroupingRules} compares the

@@ -1,0 +1,97 @@
+package org.questdbsf.spark.write.lane;
+
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.exact.MarkerTables;
+import org.questdbsf.exact.Part;
+import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.FrameHash;
+import org.questdbsf.sender.HeldFrames;
+import org.questdbsf.spark.report.RowRange;
+import org.questdbsf.spark.write.plan.LaneSettings;
+
+/**
+ * The rows that one task attempt leaves to the driver. It keeps their frames in memory until they
+ * exceed its share, and then sends them all to staging tables. Not thread-safe.
+ */
+public final class HeldOutput {
+  /**
+   * What the driver gets.
+   *
+   * @param spellings the names of the tables as the user gave them, by their lower case
+   * @param frames empty if the rows are staged
+   * @param staged the rows in the staging tables, by the lower-case names of the user's tables
+   * @param dropped the most of them that the task's lanes have dropped
+   */
+  public record Result(
+      long attempt,
+      List<Part> parts,
+      Map<String, String> spellings,
+      List<HeldFrame> frames,
+      Map<String, Long> staged,
+      long dropped)
+      implements Serializable {
+    /** The size of the frames. */
+    public long bytes() {
+      return frames.stream().mapToLong(frame -> frame.bytes().length).sum();
+    }
+  }
+
+  private final Holding holding;
+  private final long attempt;
+  private final StagingWriter staging;
+  private final List<HeldFrame> frames = new ArrayList<>();
+  private final Map<String, Part> parts = new LinkedHashMap<>();
+  private final Map<String, String> spellings = new HashMap<>();
+  private long bytes;
+  private long rows;
+
+  /** Takes the result of {@link Holding#attemptOf}. */
+  public HeldOutput(LaneSettings settings, Holding holding, long attempt) {
+    this.holding = holding;
+    this.attempt = attempt;
+    this.staging = new StagingWriter(settings, holding.stagingPrefix(), attempt);
+  }
+
+  /**
+   * Takes the rows of a block, and clears it. Returns whether it has published frames on the lane.
+   */
+  boolean add(Lane lane, TableBlock block, RowRange range) throws InterruptedException {
+    int count = block.rows();
+    TimeSpan times =
+        block.designatedType() == null
+            ? TimeSpan.NONE
+            : new TimeSpan(block.oldestMicros(0, count), block.newestMicros(0, count));
+    long hash = 0;
+    for (byte[] encoded : new HeldFrames(lane.sender()).encode(block)) {
+      HeldFrame frame = new HeldFrame(range, encoded);
+      hash += holding.hashesRows() ? FrameHash.of(frame.open()) : 0;
+      bytes += encoded.length;
+      frames.add(frame);
+    }
+    rows += count;
+    String table = Names.fold(block.table());
+    spellings.putIfAbsent(table, block.table());
+    parts.merge(table, new Part(table, count, hash, times), Part::plus);
+    if (bytes <= holding.shareBytes() && rows < MarkerTables.USUAL_ROW_LIMIT) {
+      return false;
+    }
+    for (HeldFrame frame : frames) {
+      staging.publish(lane, frame);
+    }
+    frames.clear();
+    return true;
+  }
+
+  /** Call this once the staged frames are acknowledged. */
+  public Result result(long dropped) {
+    return new Result(
+        attempt, List.copyOf(parts.values()), spellings, frames, staging.rowsByTable(), dropped);
+  }
+}

@@ -1,0 +1,21 @@
+package org.questdbsf.spark.write.lane;
+
+import java.io.Serializable;
+
+/**
+ * How the tasks of one batch keep their rows for the driver's commit.
+ *
+ * @param shareBytes a task with more sends its rows to staging tables instead
+ * @param stagingPrefix the start of those tables' names
+ * @param hashesRows whether a later attempt must be able to recognize the rows
+ */
+public record Holding(int tasks, long shareBytes, String stagingPrefix, boolean hashesRows)
+    implements Serializable {
+  /** The attempt under which the driver stages the frames that tasks have held. */
+  public static final long DRIVER = 0;
+
+  /** First attempts get consecutive numbers, which keeps the condition that selects them short. */
+  public long attemptOf(int partition, long taskId, boolean isRetry) {
+    return 1 + (isRetry ? tasks + taskId % (1 << 30) : partition);
+  }
+}

@@ -1,0 +1,85 @@
+package org.questdbsf.spark.write.plan;
+
+import java.io.Serializable;
+import java.util.List;
+import java.util.Set;
+import javax.annotation.Nullable;
+import org.questdbsf.error.Allowed;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.KafkaKeys;
+import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * What the driver's checks leave to the tasks, which see the rows and their tables.
+ *
+ * @param checkedColumns omitted columns that need no warning, because they were found empty or
+ *     {@code values} protects them
+ * @param values null unless a restarted stream lacks columns that have values
+ * @param keySources the folded names of the tables from which the rows have copied their {@link
+ *     KafkaKeys}; empty if the driver has seen the target
+ */
+public record RowGuards(
+    List<String> checkedColumns, @Nullable Values values, Set<String> keySources)
+    implements Serializable {
+  public static final RowGuards NONE = new RowGuards(List.of(), null, Set.of());
+
+  /**
+   * The time range of the stored values in omitted columns. The designated timestamp is always a
+   * key, so a row outside that range erases none, and costs no request. Within it, the keys decide.
+   *
+   * @param isCurrent whether the table had applied its WAL, so that queries show all of these keys
+   * @param subject names the columns and their table
+   */
+  public record Values(
+      List<String> columns, TimeSpan times, boolean isCurrent, String subject, String advice)
+      implements Serializable {
+    /** Whether a row of the block is within the range. */
+    public boolean concerns(TableBlock block) {
+      for (int row = 0; row < block.rows(); row++) {
+        if (block.newestMicros(row, row + 1) >= times.oldestMicros()
+            && block.oldestMicros(row, row + 1) <= times.newestMicros()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    /** The error for a row that has the keys of a stored value. */
+    public SfException erased(long micros) {
+      return new SfException(
+          ErrorCode.COLUMNS_OMITTED,
+          ("the rows lack the %s. The stream's row at %s would erase a value that may be stored"
+                  + " there under its deduplication keys. %s")
+              .formatted(subject, new TimeSpan(micros, micros).oldest(), advice));
+    }
+
+    /** The error for a row within the range, if its keys cannot be compared. */
+    public SfException unknown(String reason) {
+      return new SfException(
+          ErrorCode.COLUMNS_OMITTED,
+          ("the rows lack the %s, where values are stored from %s to %s. A row of the stream is in"
+                  + " that range, and its keys cannot be compared with the stored ones: %s. Restart"
+                  + " the stream to compare them again. %s")
+              .formatted(subject, times.oldest(), times.newest(), reason, advice));
+    }
+  }
+
+  public RowGuards withKeySources(Set<String> tables) {
+    return new RowGuards(checkedColumns, values, tables);
+  }
+
+  /** The error of rows whose Kafka keys were read from the table that they go to. */
+  public static SfException copiedKeys(String table) {
+    return Allowed.rejection(
+        ErrorCode.KAFKA_KEYS_COPIED,
+        ("The columns topic, partition and offset were read from %s, so each row would replace"
+                + " the stored row with its timestamp and keys. To correct the stored rows, use"
+                + " UPDATE or MERGE instead. Only if the stored rows must stay beside the new"
+                + " ones, %s.")
+            .formatted(SfOptions.target(table), KafkaKeys.RECIPE),
+        "To correct them by this append");
+  }
+}

@@ -1,0 +1,49 @@
+package org.questdbsf.spark.write.start;
+
+import javax.annotation.Nullable;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.exact.MarkerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.spark.options.ExactWrites;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.slf4j.Logger;
+
+/** Rejects an exactly-once append at its start if its user cannot have marker tables. */
+final class MarkerCheck {
+  private static final Logger LOG = EscapingLogger.of(MarkerCheck.class);
+
+  private MarkerCheck() {}
+
+  /**
+   * Creates the marker tables if the write will need them. Any passing failure is left to the
+   * commit.
+   *
+   * @param table null if it is missing, or if the user may not look it up
+   */
+  static void run(
+      SfOptions options,
+      SqlOverHttp sql,
+      Endpoint host,
+      @Nullable TableDescription table,
+      boolean isMissing)
+      throws InterruptedException {
+    boolean needsMarkers =
+        table != null
+            ? table.dedupKeys().isEmpty()
+            : (!isMissing || options.mayCreateTable()) && !options.isSet(SfOption.DEDUP_KEYS);
+    try {
+      if (needsMarkers && ExactWrites.apply(options)) {
+        MarkerTables.prepare(sql, host);
+      }
+    } catch (SqlFailure e) {
+      if (MarkerTables.isForbidden(e)) {
+        throw MarkerTables.unavailable(options.target(), e.describe());
+      }
+      LOG.debug("Cannot prepare the marker tables yet.", e);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package org.questdbsf.spark.write.task;
+
+import java.io.Serializable;
+import java.util.List;
+import java.util.Map;
+import org.apache.spark.TaskContext;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.questdbsf.admission.TextColumn;
+import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.spark.deadletter.executor.LetterLimit;
+import org.questdbsf.spark.json.FieldWatch;
+import org.questdbsf.spark.report.IdDigest;
+import org.questdbsf.spark.report.TaskReport;
+
+/**
+ * What a task that has committed tells the driver, through {@link TaskResults}.
+ *
+ * @param unsent how many of its rows its lanes have dropped; exact only for lanes in memory
+ * @param tables those that it has written to, with the times of their rows
+ * @param fields null without {@code json_column}
+ * @param findings those of its {@link TaskObserver}
+ * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
+ * @param tally null unless the limit of dead letters is soft
+ * @param placement null unless several tasks share an {@code Arrangement}
+ * @param ids null without {@code exactly_once}
+ */
+public record SfCommitMessage(
+    TaskReport report,
+    long taskId,
+    int partition,
+    long unsent,
+    boolean retried,
+    Map<String, TimeSpan> tables,
+    FieldWatch.Seen fields,
+    Serializable findings,
+    List<TextColumn> textColumns,
+    InputSummary input,
+    int sources,
+    LetterLimit.Tally tally,
+    Placement placement,
+    IdDigest ids)
+    implements WriterCommitMessage {
+
+  public static SfCommitMessage of(
+      TaskReport report,
+      long taskId,
+      long unsent,
+      Map<String, TimeSpan> tables,
+      FieldWatch.Seen fields,
+      Serializable findings,
+      List<TextColumn> textColumns,
+      InputSummary input,
+      int sources) {
+    TaskContext task = TaskContext.get();
+    return new SfCommitMessage(
+        report,
+        taskId,
+        TaskContext.getPartitionId(),
+        unsent,
+        task != null && task.attemptNumber() + task.stageAttemptNumber() > 0,
+        tables,
+        fields,
+        findings,
+        textColumns,
+        input,
+        sources,
+        null,
+        null,
+        null);
+  }
+
+  public SfCommitMessage with(LetterLimit.Tally counted) {
+    return new SfCommitMessage(
+        report,
+        taskId,
+        partition,
+        unsent,
+        retried,
+        tables,
+        fields,
+        findings,
+        textColumns,
+        input,
+        sources,
+        counted,
+        placement,
+        ids);
+  }
+
+  SfCommitMessage with(Placement found) {
+    return new SfCommitMessage(
+        report,
+        taskId,
+        partition,
+        unsent,
+        retried,
+        tables,
+        fields,
+        findings,
+        textColumns,
+        input,
+        sources,
+        tally,
+        found,
+        ids);
+  }
+
+  SfCommitMessage with(IdDigest given) {
+    return new SfCommitMessage(
+        report,
+        taskId,
+        partition,
+        unsent,
+        retried,
+        tables,
+        fields,
+        findings,
+        textColumns,
+        input,
+        sources,
+        tally,
+        placement,
+        given);
+  }
+}

@@ -1,0 +1,196 @@
+package org.questdbsf.spark.write.commit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.spark.write.task.ExactWrite.HELD;
+import static org.questdbsf.spark.write.task.ExactWrite.STAGED;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.write.task.CommitRelay.Fault;
+import org.questdbsf.spark.write.task.ExactFixture;
+import org.questdbsf.spark.write.task.ExactWrite;
+import org.questdbsf.testserver.CutRule;
+import org.questdbsf.testserver.NackRule;
+
+/** One exactly-once append, through the faults of its own process. */
+@Timeout(120)
+class ExactCommitTest extends ExactFixture {
+  private static final List<Long> FIRST = List.of(1L, 1L, 2L, 3L, 3L, 3L);
+  private static final List<Long> SECOND = List.of(9L, 3L, 4L);
+
+  @ParameterizedTest
+  @ValueSource(longs = {HELD, STAGED})
+  void theAcceptedTasksAreOneTransaction(long share) throws Exception {
+    ExactWrite write = write(share, "frame_rows", "2").task(FIRST).lostTask(SECOND).task(SECOND);
+    assertRows();
+    write.commit();
+    assertRows(FIRST, SECOND);
+    assertEquals(
+        1L, server.query("SELECT count() FROM wal_transactions('%s')".formatted(table)).get(0)[0]);
+    assertEquals(List.of(), temporaryTables(""));
+  }
+
+  @Test
+  void aTaskAboveItsShareTakesTheOthersToTheStagingTable() throws Exception {
+    write(2000).task(FIRST).task(values(100, 1100)).commit();
+    assertRows(FIRST, values(100, 1100));
+  }
+
+  static Stream<Arguments> faults() {
+    return Stream.of(Fault.values())
+        .flatMap(fault -> Stream.of(Arguments.of(fault, HELD), Arguments.of(fault, STAGED)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("faults")
+  void aSpoiledCommitIsStoredOnceBesideIdenticalRows(Fault fault, long share) throws Exception {
+    insertCopies(FIRST);
+    relay.faults.add(fault);
+    relay.meanwhile = () -> insertCopies(share == HELD ? FIRST : SECOND);
+    write(share).task(FIRST).commit();
+    relay.deliverDelayed();
+    assertRows(FIRST, FIRST, share == HELD ? FIRST : SECOND);
+    assertEquals(share == HELD && fault != Fault.LOSE_ANSWER ? 1 : 0, temporaryTables("").size());
+  }
+
+  @Test
+  void aFeedOfTheSameRowsDoesNotPassForALostInsert() throws Exception {
+    relay.faults.add(Fault.DROP);
+    relay.meanwhile = () -> FIRST.forEach(value -> insertCopies(List.of(value)));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> write(STAGED).task(FIRST).commit());
+    assertRows(FIRST);
+  }
+
+  @Test
+  void aLoadOfTheSameRowsDoesNotPassForALostInsert() throws Exception {
+    relay.faults.add(Fault.DROP);
+    relay.meanwhile = () -> insertCopies(FIRST);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> write(STAGED).task(FIRST).commit());
+    assertRows(FIRST);
+  }
+
+  @Test
+  void anUnansweredInsertIsStoredOnceBesideALoadOfTheSameRows() throws Exception {
+    relay.faults.add(Fault.LOSE_ANSWER);
+    relay.meanwhile = () -> insertCopies(FIRST);
+    write(STAGED).task(FIRST).commit();
+    assertRows(FIRST, FIRST);
+  }
+
+  @Test
+  void aCutBeforeTheCommitIsReplayedWithoutFence() throws Exception {
+    ExactWrite write = write(HELD, "frame_rows", "2").task(FIRST);
+    pools.closeLanes();
+    server.script().drop(CutRule.drop(3));
+    write.commit();
+    assertRows(FIRST);
+    assertEquals(List.of(), temporaryTables(""));
+    assertEquals(1, write.counted(SfMetric.RECONNECTS_SUCCEEDED));
+    assertTrue(write.counted(SfMetric.ROWS_REPLAYED) >= 4);
+  }
+
+  @Test
+  void stagedFramesThatAreSentAgainAreCopiedOnce() throws Exception {
+    ExactWrite write = write(STAGED, "frame_rows", "2").task(SECOND);
+    pools.closeLanes();
+    server.script().drop(CutRule.drop(2));
+    write.task(FIRST);
+    String staging = temporaryTables("append").get(0);
+    server.awaitApplied(staging);
+    assertTrue(
+        (Long) server.query("SELECT count() FROM " + staging).get(0)[0]
+            > FIRST.size() + SECOND.size());
+    write.commit();
+    assertRows(FIRST, SECOND);
+  }
+
+  @Test
+  void lostStagedRowsFailTheWrite() throws Exception {
+    ExactWrite write = write(STAGED).task(FIRST);
+    server.sql("TRUNCATE TABLE " + temporaryTables("append").get(0));
+    assertFails(ErrorCode.TABLE_MISSING, write.task(SECOND)::commit);
+    assertRows();
+  }
+
+  @Test
+  void rejectedFrameFailsTheWholeWrite() throws Exception {
+    server.script().nack(new NackRule(0x03, "no", table, 1, 1));
+    assertFails(ErrorCode.SERVER_REJECTED, write(HELD).task(FIRST).task(SECOND)::commit);
+    assertRows();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {HELD, STAGED})
+  void rowsFollowTheTypeThatTheTableHasAtTheCommit(long share) throws Exception {
+    ExactWrite write = write(share);
+    server.sql("ALTER TABLE %s ALTER COLUMN who TYPE VARCHAR".formatted(table));
+    write.task(FIRST).commit();
+    assertRows(FIRST);
+  }
+
+  @Test
+  void droppedFrameLeavesTheOthersInTheTransaction(@TempDir Path letters) throws Exception {
+    server.script().nack(new NackRule(0x03, "no", table, 1, 1));
+    ExactWrite write =
+        write(HELD, "on_schema_error", "drop", "dead_letter_dir", letters.toString());
+    write.task(FIRST).task(SECOND).task(FIRST).commit();
+    assertRows(FIRST, FIRST);
+    assertEquals(SECOND.size(), write.counted(SfMetric.ROWS_DROPPED));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {HELD, STAGED})
+  void rowsNameTheirTables(long share) throws Exception {
+    relay.faults.add(Fault.LOSE_ANSWER);
+    ExactWrite write =
+        new ExactWrite(pools, relay.addr(), share, "table_column", "who", "create_table", "on");
+    write.task(List.of(1L, 2L, 8L)).task(List.of(1L)).commit();
+    for (Map.Entry<String, Long> rows : Map.of("w1", 3L, "w2", 1L).entrySet()) {
+      server.awaitApplied(rows.getKey());
+      assertEquals(rows.getValue(), server.query("SELECT count() FROM " + rows.getKey()).get(0)[0]);
+      server.sql("DROP TABLE " + rows.getKey());
+    }
+  }
+
+  @Test
+  void anOutageAfterTheCommitNamesTheQueryThatDecides() throws Exception {
+    relay.faults.add(Fault.LOSE_ANSWER);
+    relay.meanwhile = () -> relay.down(true);
+    ExactWrite write = write(HELD, "reconnect_max_duration_millis", "300").task(FIRST);
+    String query =
+        assertFails(ErrorCode.OUTCOME_UNKNOWN, write::commit)
+            .detail()
+            .replaceFirst(".*(SELECT .*?)\\. .*", "$1");
+    server.awaitApplied("questdb_sf_commits");
+    assertFalse(server.query(query).isEmpty());
+    assertRows(FIRST);
+  }
+
+  @Test
+  void theWritesShareOneLimit() {
+    HeldMemory memory = new HeldMemory(128 << 20);
+    long reserved =
+        IntStream.range(0, 100).mapToLong(n -> memory.reserve("stream " + n, Long.MAX_VALUE)).sum();
+    assertTrue(reserved <= 128 << 20);
+    memory.release(reserved);
+    memory.needed("small", OptionalLong.of(1000));
+    assertEquals(
+        List.of(32L << 20, 2L << 20),
+        List.of(memory.reserve("new", Long.MAX_VALUE), memory.reserve("small", Long.MAX_VALUE)));
+  }
+}

@@ -1,0 +1,145 @@
+package org.questdbsf.spark.write.task;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.exact.AppendKey;
+import org.questdbsf.exact.BatchHistory;
+import org.questdbsf.exact.ExactAppend;
+import org.questdbsf.exact.StagedRows;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.wiring.Features;
+import org.questdbsf.spark.write.SfWriterFactory;
+import org.questdbsf.spark.write.commit.DriverRows;
+import org.questdbsf.spark.write.lane.HeldOutput;
+import org.questdbsf.spark.write.lane.Holding;
+import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.pool.LanePools;
+import org.questdbsf.spark.write.start.StartCheck;
+
+/** Runs the tasks and the driver's commit of an exactly-once append, without a Spark session. */
+public final class ExactWrite {
+  static final String COLUMNS =
+      "(ts TIMESTAMP, who SYMBOL, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL";
+  public static final long HELD = 1 << 20;
+  public static final long STAGED = 0;
+
+  private static final AtomicLong RUNS = new AtomicLong();
+  private static final StructType SCHEMA = StructType.fromDDL("ts TIMESTAMP, who STRING, v LONG");
+
+  private final LanePools pools;
+  private final LaneSettings settings;
+  private final Holding holding;
+  private final List<HeldOutput.Result> results = new ArrayList<>();
+  private TaskReport report;
+
+  /** Takes the share of each task, and options in pairs. */
+  public ExactWrite(LanePools pools, String addr, long share, String... options)
+      throws InterruptedException {
+    Map<String, String> all =
+        new HashMap<>(
+            Map.of(
+                "addr",
+                addr,
+                "timestamp",
+                "ts",
+                "symbols",
+                "who",
+                "reconnect_initial_backoff_millis",
+                "1"));
+    for (int i = 0; i < options.length; i += 2) {
+      all.put(options[i], options[i + 1]);
+    }
+    if (all.containsKey("table_column")) {
+      all.remove("symbols");
+    }
+    this.pools = pools;
+    this.settings =
+        new StartCheck(SfOptions.of(all), SCHEMA, false, UUID.randomUUID().toString())
+            .run(RUNS.incrementAndGet(), null);
+    this.holding = new Holding(1000, share, StagedRows.newPrefix(pools.clock()), true);
+  }
+
+  /** The row of a value. Equal values give identical rows. */
+  static InternalRow row(long value) {
+    return new GenericInternalRow(
+        new Object[] {
+          1_767_225_600_000_000L + value, UTF8String.fromString("w" + value % 7), value
+        });
+  }
+
+  /** Runs a task that Spark accepts. */
+  public ExactWrite task(List<Long> values) throws IOException {
+    results.add(attempt(results.size(), values));
+    return this;
+  }
+
+  /** Runs an attempt whose result Spark ignores. */
+  public ExactWrite lostTask(List<Long> values) throws IOException {
+    attempt(999, values);
+    return this;
+  }
+
+  private HeldOutput.Result attempt(int partition, List<Long> values) throws IOException {
+    WriteTask task =
+        WriteTask.current(
+            pools, settings, SCHEMA, partition, partition, WriteTask.NO_EPOCH, null, null);
+    UnsafeProjection asSparkHasIt = UnsafeProjection.create(SCHEMA);
+    try (SfDataWriter writer =
+        SfWriterFactory.innermost(Features.ALL, task.with(holding), TaskIds.none())) {
+      for (long value : values) {
+        writer.write(asSparkHasIt.apply(row(value)));
+      }
+      writer.commit();
+      return writer.held().orElseThrow();
+    }
+  }
+
+  public void commit() throws InterruptedException {
+    commit(AppendKey.PLAIN, new BatchHistory(false, false, null));
+  }
+
+  /** Returns the rows that were skipped. */
+  long commit(AppendKey key, BatchHistory history) throws InterruptedException {
+    ConnectSettings servers = settings.config().connectSettings();
+    SqlOverHttp sql = new SqlOverHttp(servers);
+    DriverRows rows =
+        new DriverRows(
+            pools,
+            settings,
+            holding,
+            results,
+            new ConnectionBudget(ConnectionBudget.DEFAULT, 1),
+            () -> {});
+    ExactAppend append =
+        new ExactAppend(
+            sql, servers, settings.config().reconnectMaxDurationMillis(), key, history, rows);
+    try (rows) {
+      return append.run();
+    } finally {
+      report = rows.report();
+      if (rows.mayHaveStaged() && !append.keepsStagingTables()) {
+        StagedRows.drop(sql, servers.endpoints(), holding.stagingPrefix());
+      }
+    }
+  }
+
+  /** A counter of the driver's lane, after the commit. */
+  public long counted(SfMetric metric) {
+    return report.snapshot().metrics().get(metric);
+  }
+}
