@@ -70,9 +70,9 @@ class Subject:
 SUBJECTS = {
     "writing": Subject(
         java=(
-            *("spark.[A-Z]*", "spark.write.*", "spark.plan.*", "spark.options.*", "spark.lane.*"),
-            *("spark.encode.*", "spark.json.*", "spark.deadletter.*", "spark.internals.*"),
-            *("spark.parse.*", "spark.rowid.*", "admission.*", "convert.*", "order.*"),
+            *("spark.[A-Z]*", "spark.write.*", "spark.options.*", "spark.store.*", "spark.checks.*"),
+            *("spark.json.*", "spark.parse.*", "spark.deadletter.*", "spark.internals.*"),
+            *("spark.query.*", "admission.*", "convert.*", "order.*"),
         ),
         python=("spark/writing",),
     ),
@@ -81,13 +81,16 @@ SUBJECTS = {
         python=("spark/reading",),
     ),
     "catalog": Subject(
-        java=("staged.*", "metadata.*", "spark.catalog.*", "spark.internals.OutdatedLengthsTest"),
+        java=(
+            *("staged.*", "metadata.*", "spark.catalog.*", "spark.staged.*", "spark.overwrite.*"),
+            *("spark.merge.*", "spark.query.OutdatedLengthsTest"),
+        ),
         python=("spark/catalog",),
     ),
     "monitoring": Subject(
         java=(
-            *("spark.driver.*", "spark.state.*", "spark.ledger.*", "spark.sim.*"),
-            *("spark.report.*", "spark.ui.*", "status.*"),
+            *("spark.monitor.*", "spark.losses.*", "spark.command.*", "spark.sim.*"),
+            *("spark.report.*", "status.*"),
         ),
         python=("spark/monitoring",),
     ),

@@ -9,13 +9,13 @@ import pytest
 from tests.harness.healthy import CODES, Application, codes, complaints, python_warnings
 from tests.harness.pages import PAGES, Reader, blocks
 
-DRIVER = "org.questdbsf.spark.driver"
+DRIVER = "org.questdbsf.spark.monitor"
 
 
 @pytest.mark.parametrize(
     "line",
     [
-        f"09:30:00.000 WARN {DRIVER}.DriverLedger: [NO_DEDUP_KEYS] Query 'a': any text",
+        f"09:30:00.000 WARN {DRIVER}.DriverLoop: [NO_DEDUP_KEYS] Query 'a': any text",
         "[main] WARN org.questdbsf.sender.CellRows - [NO_DEDUP_KEYS] any text",
         "[NO_DEDUP_KEYS] any text",
         "job.py:3: UserWarning: any text [NO_DEDUP_KEYS]",
@@ -32,10 +32,10 @@ def test_a_code_must_be_declared_or_excused(line):
     ("line", "is_wrong"),
     [
         ("WARN org.apache.spark.scheduler.TaskSetManager: Lost task 0.0 in stage 1.0", True),
-        (f"WARN {{table=t}} {DRIVER}.DriverLedger: Query 'a': health is stalled", True),
-        (f"ERROR {{}} {DRIVER}.DriverLedger: any text", True),
+        (f"WARN {{table=t}} {DRIVER}.DriverLoop: Query 'a': health is stalled", True),
+        (f"ERROR {{}} {DRIVER}.DriverLoop: any text", True),
         (f"WARN {DRIVER}.StepLog: DELETE is still running", False),
-        (f"INFO {{}} {DRIVER}.DriverLedger: any text", False),
+        (f"INFO {{}} {DRIVER}.DriverLoop: any text", False),
         ("WARN org.apache.spark.util.Utils: [SOME_CLASS] any text", False),
     ],
 )

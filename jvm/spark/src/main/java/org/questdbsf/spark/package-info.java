@@ -4,8 +4,8 @@
  * org.questdbsf.spark.QuestDbCatalog}) and the plugin ({@link org.questdbsf.spark.SfPlugin}). They
  * lead to the packages {@code write}, {@code read} and {@code catalog}.
  *
- * <p>Only this package and those below it see Spark. All but {@code internals}, which serves {@link
- * org.questdbsf.spark.QuestDbExtensions}, see it through its public interfaces and its rows.
+ * <p>Only this package and those below it see Spark. They see it through its public interfaces and
+ * its rows, apart from those that {@code internals} names.
  *
  * <p>Terms that the packages below share:
  *
@@ -34,8 +34,9 @@
  *   <li>{@code await_visible} is the user's call that waits until written rows can be queried.
  * </ul>
  *
- * <p>{@link org.questdbsf.spark.report.Verdict} and the packages {@link org.questdbsf.spark.state
- * state} and {@link org.questdbsf.spark.ledger ledger} define further terms.
+ * <p>{@link org.questdbsf.spark.report.Verdict} and the packages {@link
+ * org.questdbsf.spark.monitor.state state} and {@link org.questdbsf.spark.losses losses} define
+ * further terms.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark;

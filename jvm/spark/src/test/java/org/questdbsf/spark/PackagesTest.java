@@ -1,7 +1,9 @@
 package org.questdbsf.spark;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
@@ -16,36 +18,65 @@ import org.questdbsf.spark.write.SfTable;
 class PackagesTest {
   private static final String TOP = "org.questdbsf.spark";
 
+  /** A pattern for the packages that may use Spark's internals. */
+  static final String USE_INTERNALS =
+      "org.questdbsf.spark.(internals(.ui)?|query|extension|[a-z]+.catalyst)";
+
   /** Packages from the lowest to the highest, and which packages each uses. */
   private static final String PACKAGES =
       """
+      error
       options
-      internals  options
-      internals.ui internals
-      report     internals
-      read       internals options report
-      deadletter internals options
-      plan       deadletter options
-      encode     internals options plan
-      json       encode options plan
-      ledger     deadletter report
-      rowid      internals options plan report
-      lane       deadletter encode json options plan report rowid
-      state      deadletter ledger options plan report
-      advice     encode plan
-      driver.check   deadletter internals options plan report
-      driver.watch   internals ledger plan report state
-      driver.commit  driver.check internals report
-      driver.command driver.check internals internals.ui options plan report
-      driver     deadletter driver.check driver.command driver.commit driver.watch internals internals.ui ledger options plan report state
-      ui         driver internals internals.ui options report state
-      correction driver driver.check internals options plan
-      write      advice correction deadletter driver driver.check driver.commit driver.watch encode internals json lane ledger options plan read report rowid state ui
-      catalog    correction driver driver.check driver.commit internals options plan read report rowid state ui write
-      repair     deadletter internals json ledger options plan report rowid
-      parse      driver encode internals json options plan
-      sql        catalog internals options read report
-      top        catalog correction driver driver.check internals lane options read report write
+      internals           options
+      deadletter          internals options
+      internals.ui        internals
+      query               internals
+      report              internals
+      losses              deadletter report
+      read.catalyst       internals options query
+      write.plan          deadletter options query
+      catalog.catalyst    internals options query read.catalyst
+      checks.views        losses
+      merge.catalyst      internals options query read.catalyst
+      overwrite.catalyst  internals options query read.catalyst
+      read                internals options query read.catalyst report
+      store.driver        losses report
+      write.encode        internals options write.plan
+      write.rowid         internals options query report write.plan
+      advice              write.encode write.plan
+      extension           catalog.catalyst internals merge.catalyst options overwrite.catalyst query read.catalyst
+      json                options write.encode write.plan
+      monitor.state       deadletter losses options report store.driver write.plan
+      deadletter.executor deadletter json options report write.encode write.plan
+      json.frame          error internals json options write.encode write.plan
+      losses.repair       deadletter internals json losses options query read.catalyst report write.plan write.rowid
+      monitor.watch       internals monitor.state report write.plan
+      write.start         deadletter internals monitor.state options query report write.plan
+      catalog.table       catalog.catalyst internals options read report write.plan write.rowid write.start
+      command             catalog.catalyst internals internals.ui options query report write.plan write.start
+      parse               error json.frame options write.plan
+      staged              internals query report write.plan write.start
+      write.lane          deadletter.executor options report write.encode write.plan write.rowid
+      monitor             checks.views deadletter error internals internals.ui losses monitor.state monitor.watch options query report staged write.plan write.start
+      monitor.executor    options report write.lane write.plan
+      sql                 catalog.table internals options read report
+      driver              command monitor options report
+      monitor.ui          internals internals.ui monitor monitor.state options report
+      write.pool          deadletter.executor monitor.executor options report write.lane write.plan
+      overwrite           catalog.table error internals monitor monitor.state monitor.ui options overwrite.catalyst read read.catalyst staged write.plan
+      write.task          deadletter.executor error internals json monitor.watch options query report write.encode write.lane write.plan write.pool write.rowid write.start
+      deadletter.write    deadletter deadletter.executor error json report write.encode write.plan write.pool write.task
+      json.write          json options write.encode write.plan write.rowid write.task
+      write.gather        internals monitor options query report write.plan write.task
+      write.commit        deadletter error internals losses monitor monitor.executor monitor.watch options report write.encode write.gather write.lane write.plan write.pool write.task
+      write               deadletter deadletter.executor deadletter.write error internals json json.write losses monitor monitor.executor monitor.state monitor.ui monitor.watch options overwrite query read report staged write.commit write.encode write.gather write.lane write.plan write.pool write.rowid write.start write.task
+      advice.statement    error internals options read.catalyst write write.plan write.start
+      checks              deadletter.write internals json monitor monitor.state monitor.watch options report write write.commit write.encode write.lane write.plan write.task
+      store               checks deadletter.executor monitor.executor options report write.lane write.plan write.pool
+      wiring              advice checks store write write.encode write.lane write.plan write.pool
+      merge               catalog.table error internals merge.catalyst options overwrite query read staged wiring write
+      catalog             advice.statement catalog.catalyst catalog.table error internals merge merge.catalyst monitor options overwrite overwrite.catalyst query read read.catalyst report staged wiring write write.plan write.rowid write.start write.task
+      top                 advice.statement catalog catalog.catalyst catalog.table error extension internals monitor monitor.executor options query read read.catalyst report store wiring write write.pool write.start
       """;
 
   private static final JavaClasses SINK = ProductClasses.ofModules(SfTable.class);
@@ -64,13 +95,19 @@ class PackagesTest {
   }
 
   @Test
+  @DisplayName("The default write imports neither store-and-forward, nor advice, nor the checks")
+  void theDefaultWriteTakesInterfaces() {
+    RULES.theDefaultWriteTakesInterfaces();
+  }
+
+  @Test
   @DisplayName("There are no cycles among packages of the sink")
   void noCycles() {
     RULES.noCycles();
   }
 
   @Test
-  @DisplayName("There are no cycles among the classes of lane")
+  @DisplayName("There are no cycles among the classes that run the lanes")
   void noCyclesAmongLaneClasses() {
     RULES.noCyclesAmongLaneClasses();
   }
@@ -90,14 +127,15 @@ class PackagesTest {
             .toArray(String[]::new);
     noClasses()
         .that()
-        .resideInAPackage(TOP + ".read")
+        .resideInAPackage(TOP + ".read..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(writing)
         .check(SINK);
     noClasses()
         .that()
-        .resideOutsideOfPackages(TOP + ".read", TOP + ".catalog")
+        .resideOutsideOfPackages(
+            TOP + ".read", TOP + ".catalog..", TOP + ".overwrite", TOP + ".merge")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.questdbsf.read")
@@ -105,16 +143,16 @@ class PackagesTest {
   }
 
   @Test
-  @DisplayName("Only internals uses Spark's internals or reflects, and nothing walks the stack")
-  void internalsStayInOnePackage() {
+  @DisplayName("Few packages use Spark's internals or reflect, and nothing walks the stack")
+  void internalsStayInTheirPackages() {
     String internal =
         "java.lang.(reflect|invoke)\\..*|org.apache.spark.(internal|rdd|sql.(catalyst|execution|internal))\\..*";
     // The rows, exceptions and marker that Spark's public interfaces make a connector use.
     String ofInterfaces =
         ".*(Row|SpecializedGetters|ArrayData|MapData|Exception|SupportsStreamingUpdateAsAppend)";
     noClasses()
-        .that()
-        .resideOutsideOfPackage(TOP + ".internals..")
+        .that(
+            describe("are elsewhere", (JavaClass c) -> !c.getPackageName().matches(USE_INTERNALS)))
         .should()
         .dependOnClassesThat()
         .haveNameMatching("(?!" + ofInterfaces + "$)(" + internal + ")")
@@ -127,7 +165,7 @@ class PackagesTest {
   void theStateIsPure() {
     noClasses()
         .that()
-        .resideInAPackage(TOP + ".state")
+        .resideInAnyPackage(TOP + ".monitor.state", TOP + ".store.driver")
         .should()
         .dependOnClassesThat()
         .haveNameMatching(
@@ -136,7 +174,7 @@ class PackagesTest {
     ArchRuleDefinition.noMethods()
         .that()
         .areDeclaredInClassesThat()
-        .resideInAPackage(TOP + ".state")
+        .resideInAnyPackage(TOP + ".monitor.state", TOP + ".store.driver")
         .should()
         .haveModifier(JavaModifier.SYNCHRONIZED)
         .check(SINK);

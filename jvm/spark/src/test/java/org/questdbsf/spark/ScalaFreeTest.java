@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.DataInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.write.SfTable;
 
-/** Only {@code internals} may name Scala's types, and only those that 2.12 and 2.13 share. */
+/**
+ * Only the users of Spark's internals may name Scala's types, and only those that 2.12 and 2.13
+ * share.
+ */
 class ScalaFreeTest {
   private static final String SHARED =
       "scala/(Function[012]|Option|Product|Tuple2|runtime/(BoxedUnit|AbstractFunction[01])"
@@ -22,14 +26,17 @@ class ScalaFreeTest {
   @Test
   void onlyInternalsReferToScala() throws Exception {
     Path root = Path.of(SfTable.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-    Path internals = root.resolve("org/questdbsf/spark/internals");
+
     List<String> found = new ArrayList<>();
     int classes = 0;
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
         classes++;
+        String folder = root.relativize(file.getParent()).toString();
+        boolean mayName =
+            folder.replace(File.separatorChar, '.').matches(PackagesTest.USE_INTERNALS);
         for (String text : texts(file)) {
-          String rest = file.startsWith(internals) ? text.replaceAll(SHARED, "") : text;
+          String rest = mayName ? text.replaceAll(SHARED, "") : text;
           if (rest.contains("scala/") || text.startsWith("scala.")) {
             found.add(file.getFileName() + ": " + text);
           }

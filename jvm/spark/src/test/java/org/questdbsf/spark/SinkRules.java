@@ -1,5 +1,6 @@
 package org.questdbsf.spark;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.questdbsf.fixture.RuntimeRules;
 
@@ -69,15 +71,30 @@ final class SinkRules {
     slices().matching(parent + ".(**)").should().beFreeOfCycles().check(classes);
   }
 
+  void theDefaultWriteTakesInterfaces() {
+    noClasses()
+        .that()
+        .resideInAPackage(top + ".write..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(top + ".store..", top + ".advice..", top + ".checks..")
+        .check(classes);
+  }
+
+  /** A pattern for the packages that run the lanes of an executor. */
+  private String lanes() {
+    return Pattern.quote(top) + "\\.(write\\.(lane|pool)|monitor\\.executor|store)";
+  }
+
   void noCyclesAmongLaneClasses() {
     slices().assignedFrom(new LaneClasses()).should().beFreeOfCycles().check(classes);
   }
 
-  /** One slice for each top-level class of {@code lane}, with its nested classes. */
+  /** One slice for each top-level class that runs the lanes, with its nested classes. */
   private final class LaneClasses implements SliceAssignment {
     @Override
     public SliceIdentifier getIdentifierOf(JavaClass c) {
-      return c.getPackageName().equals(top + ".lane")
+      return c.getPackageName().matches(lanes())
           ? SliceIdentifier.of(c.getName().replaceFirst("\\$.*", ""))
           : SliceIdentifier.ignore();
     }
@@ -116,8 +133,9 @@ final class SinkRules {
 
   void onlyLanesHoldSenders() {
     noClasses()
-        .that()
-        .resideOutsideOfPackage(top + ".lane")
+        .that(describe("run no lanes", (JavaClass c) -> !c.getPackageName().matches(lanes())))
+        .and()
+        .resideOutsideOfPackages(top + ".write.commit", top + ".deadletter.executor")
         .should()
         .dependOnClassesThat()
         .haveNameMatching("org\\.questdbsf\\..*\\.(Sender|SenderBuilder|Slot|SegmentBudget)")

@@ -21,7 +21,8 @@ class SinkRulesTest {
       """
       options
       driver    options
-      lane
+      store
+      write.lane store
       top       options
       """;
 
@@ -31,14 +32,24 @@ class SinkRulesTest {
   /** What a rule names, by the rule. */
   private static final Map<String, String> NAMED =
       Map.of(
-          "dependenciesMatchTheList", "options: driver",
-          "noCycles", "Slice plantedsink.driver",
-          "noCyclesAmongLaneClasses", "plantedsink.lane.Pool$Listener",
-          "onlySparksInterfacesAtTheTop", "plantedsink.Plain",
-          "optionsDoNotUseSpark", "options.UsesSpark.schema",
-          "onlyLanesHoldSenders", "driver.HoldsSender.sender",
-          "clock", "driver.AsksTheSystem.millis()",
-          "constants", "driver.HoldsSender.MAP");
+          "dependenciesMatchTheList",
+          "options: driver",
+          "noCycles",
+          "Slice plantedsink.driver",
+          "noCyclesAmongLaneClasses",
+          "plantedsink.write.lane.Pool$Listener",
+          "theDefaultWriteTakesInterfaces",
+          "write.lane.Pool.log",
+          "onlySparksInterfacesAtTheTop",
+          "plantedsink.Plain",
+          "optionsDoNotUseSpark",
+          "options.UsesSpark.schema",
+          "onlyLanesHoldSenders",
+          "driver.HoldsSender.sender",
+          "clock",
+          "driver.AsksTheSystem.millis()",
+          "constants",
+          "driver.HoldsSender.MAP");
 
   @Test
   void eachRuleHasAPlantedViolation() {

@@ -1,5 +1,6 @@
 /**
- * The files in {@code dead_letter_dir}, for driver and executors.
+ * The files in {@code dead_letter_dir}, for driver and executors. {@code deadletter.executor} saves
+ * the records, and {@code deadletter.write} decides which rows of a task become one.
  *
  * <p>Reading order: {@link org.questdbsf.spark.deadletter.DeadLetterCheck} (finds and probes the
  * directory at the start), {@link org.questdbsf.spark.deadletter.DeadLetterDir} (what executors

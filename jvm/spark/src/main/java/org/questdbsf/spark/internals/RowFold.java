@@ -20,6 +20,7 @@ public final class RowFold {
 
   private RowFold() {}
 
+  /** Adds the rows of each partition to a copy of {@code zero}, and then adds up those copies. */
   public static <S extends Serializable> S of(
       RDD<InternalRow> rows, S zero, Step<S, InternalRow> addRow, Step<S, S> addPart) {
     byte[] none = SerializationUtils.serialize(zero);

@@ -9,7 +9,7 @@ import org.questdbsf.spark.losses.KeeperTasks.DebouncedTask;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Decides when a stream's next {@linkplain org.questdbsf.spark.ledger audit} runs.
+ * Decides when a stream's next {@linkplain org.questdbsf.spark.losses audit} runs.
  *
  * <p>At most one audit is scheduled, at the earliest time that was requested. Not thread-safe: call
  * it only from the given queue of tasks, on which the audits run too.

@@ -9,7 +9,7 @@ import org.questdbsf.net.ConnectSettings;
 
 /**
  * Detects that a server has lost a stream's rows, as after a restore from a backup. An {@linkplain
- * org.questdbsf.spark.ledger audit} also finds suspended tables, whose transactions QuestDB has
+ * org.questdbsf.spark.losses audit} also finds suspended tables, whose transactions QuestDB has
  * stopped applying. {@link #audit} and {@link #suspended} block on the network.
  */
 public interface Audits {

@@ -7,7 +7,7 @@ import org.questdbsf.spark.losses.Audits.Failure.Kind;
 import org.questdbsf.spark.report.Verdict;
 
 /**
- * Counts the {@linkplain org.questdbsf.spark.ledger audits} that have failed in a row, and decides
+ * Counts the {@linkplain org.questdbsf.spark.losses audits} that have failed in a row, and decides
  * when to retry and when the stream's health shows the failure.
  */
 final class FailedAudits {

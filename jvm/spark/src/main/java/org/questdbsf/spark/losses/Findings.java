@@ -16,7 +16,7 @@ import org.questdbsf.spark.report.Verdict;
  * @param unfound the slots of earlier runs whose disks no executor of this run has listed
  * @param earlierSlots the slots in which earlier runs may have left rows
  * @param tables some of the tables that the stream wrote to last, in this run or before
- * @param audited whether a server has answered an {@linkplain org.questdbsf.spark.ledger audit}
+ * @param audited whether a server has answered an {@linkplain org.questdbsf.spark.losses audit}
  * @param audit unknown while the audits keep failing, and otherwise OK
  */
 public record Findings(

@@ -19,7 +19,7 @@ import org.questdbsf.audit.Mark;
  *
  * <p>A batch is <i>delivered</i> once all its rows are acknowledged. With {@code commit_on=store},
  * Spark goes on before that, so one transaction may hold rows of any undelivered batch. An entry
- * therefore pairs its {@linkplain org.questdbsf.spark.ledger marks} with the first batch that was
+ * therefore pairs its {@linkplain org.questdbsf.spark.losses marks} with the first batch that was
  * undelivered when they arrived.
  *
  * <p>The number of entries is limited. Beyond the limit, two neighbours merge, with the batch of

@@ -17,7 +17,7 @@ import org.questdbsf.spark.report.Verdict;
  * maintains the {@linkplain org.questdbsf.spark ledger}:
  *
  * <ul>
- *   <li>{@linkplain org.questdbsf.spark.ledger Audits} run at the start, after each reconnect, when
+ *   <li>{@linkplain org.questdbsf.spark.losses Audits} run at the start, after each reconnect, when
  *       a table's transaction numbers go back, and every few minutes while there are new marks.
  *   <li>A slot of an earlier run is <i>unfound</i> until an executor of this run lists the slots on
  *       that disk.

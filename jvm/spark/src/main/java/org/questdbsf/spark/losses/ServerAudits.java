@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 
 /**
  * Detects by SQL that a server has lost a stream's rows, as after a restore from a backup. This
- * class picks the host to ask for each {@linkplain org.questdbsf.spark.ledger mark}, and classifies
+ * class picks the host to ask for each {@linkplain org.questdbsf.spark.losses mark}, and classifies
  * failures; {@link LogAudit} runs the queries. An audit also finds suspended tables, whose
  * transactions QuestDB has stopped applying. Blocking.
  */

@@ -16,6 +16,7 @@ import org.questdbsf.spark.options.Cures;
 public record KeyAdvice(String catalog, Identifier spelling, TableDescription table) {
   private static final String USE_COPY = "use a copy with timestamp=none. ";
 
+  /** The steps that give this table deduplication keys. */
   public String toGiveKeys() {
     if (table.designated().isEmpty()) {
       return "Deduplication keys need a designated timestamp, so copy the rows to a table that has"

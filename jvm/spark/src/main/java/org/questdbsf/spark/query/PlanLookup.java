@@ -34,6 +34,7 @@ public final class PlanLookup {
 
   private PlanLookup() {}
 
+  /** Returns the plan, or an unknown one if Spark does not show it. */
   public static WritePlan of(WriteTarget table, LogicalWriteInfo info) {
     SparkSession session = SparkSession.active();
     Optional<WritePlan> found =

@@ -14,6 +14,7 @@ public final class Targets {
     return node instanceof V2WriteCommand command ? tableOf(command.table()) : Optional.empty();
   }
 
+  /** The connector's table, if the node is its relation. */
   public static Optional<WriteTarget> tableOf(Object node) {
     return node instanceof DataSourceV2Relation relation
             && relation.table() instanceof WriteTarget table

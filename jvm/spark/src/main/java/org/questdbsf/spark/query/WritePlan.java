@@ -58,6 +58,7 @@ public record WritePlan(
     return withOnly(Optional.of(List.of(read)), StreamPlan.unknown());
   }
 
+  /** Describes a batch write. */
   public static WritePlan of(SparkSession session, V2WriteCommand command) {
     LogicalPlan query = command.query();
     // Spark 4 moved ofRows to another class, which any Dataset leads to.
@@ -73,6 +74,7 @@ public record WritePlan(
         originsIn(query));
   }
 
+  /** Describes a micro-batch of the sink. */
   public static WritePlan of(LogicalPlan query, StreamPlan stream) {
     // Real-Time Mode broadcasts each table, so its reads end before the first row is written.
     Optional<List<QuestDbRead>> reads =
@@ -128,6 +130,7 @@ public record WritePlan(
             info.options());
   }
 
+  /** What Spark would tell a write that the connector builds itself. */
   public record Info(String queryId, StructType schema, CaseInsensitiveStringMap options)
       implements LogicalWriteInfo {}
 }

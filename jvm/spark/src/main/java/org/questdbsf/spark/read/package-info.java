@@ -7,9 +7,7 @@
  * org.questdbsf.spark.read.catalyst.DateTrunc}, translate; and {@code ReadScan} with its {@code
  * Projection} and {@code SizeEstimate}. {@code GroupMemory} says which groupings a server can hold.
  * On executors: {@code ReaderFactory}, {@code BatchReader} and the vectors. {@link
- * org.questdbsf.spark.read.OwnReads} tells a write whether it reads its own table. {@link
- * org.questdbsf.spark.overwrite.RowCondition} finds the rows that an overwrite or a DELETE removes,
- * with {@code TimeCondition}, {@code DateField}, {@code FieldReach} and {@code ConditionText}.
+ * org.questdbsf.spark.read.OwnReads} tells a write whether it reads its own table.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -1,6 +1,6 @@
 /**
- * What executors report to the driver, and the metrics of Spark's SQL tab. The query's progress is
- * built by {@code QuerySnapshot} in {@code state}.
+ * The metrics and events: what executors report to the driver, and what users see of it. The
+ * query's progress is built by {@code QuerySnapshot} in {@code monitor.state}.
  *
  * <p>Reading order: {@link org.questdbsf.spark.report.SfMetric} (the table of metrics) with {@link
  * org.questdbsf.spark.report.MetricValues} and {@link org.questdbsf.spark.report.MetricSum}; {@link
@@ -12,8 +12,8 @@
  * org.questdbsf.spark.report.SfCustomMetrics} for Spark's SQL tab; {@code StagedStep} and {@code
  * ReadWarning} for staged writes and reads; {@code QueryLabel}, which names a stream in messages.
  *
- * <p>Values only: {@code lane} counts on the executors, {@code state} aggregates, and this package
- * depends on neither.
+ * <p>Values only: {@code monitor.executor} counts, {@code monitor.state} aggregates, and this
+ * package depends on neither.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.report;

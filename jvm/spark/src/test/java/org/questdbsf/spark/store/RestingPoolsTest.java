@@ -48,10 +48,10 @@ class RestingPoolsTest {
         planned.options(), planned.plan(), true, new RunId(senderId + token, 1), senderId);
   }
 
-  /** Opens a pool, a moment after the last. */
+  /** Opens a pool, a moment after the last. Returns its adopter, or null. */
   private Adopter open(LaneSettings settings) {
     executor.clock.pass(1_000_000);
-    return DiskLog.adopterOf(executor.pools.getOrCreatePool(settings)).orElseThrow();
+    return DiskLog.adopterOf(executor.pools.getOrCreatePool(settings)).orElse(null);
   }
 
   private boolean isOpen(LaneSettings settings) {

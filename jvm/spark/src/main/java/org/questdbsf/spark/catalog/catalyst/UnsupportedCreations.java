@@ -17,6 +17,7 @@ public final class UnsupportedCreations {
 
   private UnsupportedCreations() {}
 
+  /** Returns the plan as it is, or fails if it creates something unsupported. */
   public static LogicalPlan checked(LogicalPlan plan) {
     boolean isView = plan.nodeName().equals("CreateView");
     if ((isView || plan.nodeName().endsWith("TableAsSelect"))

@@ -88,6 +88,10 @@ public final class CatalogOptions {
     return new CatalogOptions(given, SessionChoices.of(catalog));
   }
 
+  /**
+   * The connector's options among a catalog's settings, with the secrets that Python has handed
+   * over.
+   */
   public static Map<String, String> ownAmong(Map<String, String> settings) {
     Map<String, String> own = lowerCase(settings);
     own.remove("defaultdatabase"); // Spark's
@@ -96,6 +100,7 @@ public final class CatalogOptions {
     return own;
   }
 
+  /** Copies options with their keys in lower case, and without null values. */
   public static Map<String, String> lowerCase(Map<String, String> given) {
     Map<String, String> lower = new TreeMap<>();
     given.forEach((key, value) -> lower.put(key.toLowerCase(Locale.ROOT), value));

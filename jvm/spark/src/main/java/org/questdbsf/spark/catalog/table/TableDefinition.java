@@ -160,6 +160,7 @@ public final class TableDefinition {
     return options.isSet(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP);
   }
 
+  /** Asks the server which of a table's columns have an index. */
   public static List<String> indexed(ServerTables server, TableDescription table) {
     return List.copyOf(
         TableColumns.of(server.query(TableColumns.query(table.name()) + " WHERE indexed"))
@@ -191,6 +192,7 @@ public final class TableDefinition {
     return new RowPlan(plan.table(), plan.tableOrdinal(), time, plan.columns(), plan.skipped());
   }
 
+  /** Rejects the name of a hidden timestamp for a column of the user. */
   public static void refuseReserved(String column) {
     if (HiddenTime.isName(column)) {
       throw new SfException(

@@ -211,6 +211,7 @@ public final class TableProperties {
                     && field.name().equalsIgnoreCase(columnOf(transform)));
   }
 
+  /** Sets an option that PARTITIONED BY implies, and rejects a property that contradicts it. */
   public static void agree(Map<String, String> options, String key, String value) {
     String other = options.put(key, value);
     if (other != null && !other.strip().equalsIgnoreCase(value)) {

@@ -43,6 +43,7 @@ public final class RowChangeRule {
 
   private RowChangeRule() {}
 
+  /** Returns the command, or the same plan if it is no such statement. */
   public static LogicalPlan apply(SparkSession session, LogicalPlan plan) {
     LogicalPlan statement = statementOf(plan);
     String keyword = keywordOf(statement);

@@ -10,8 +10,8 @@ import org.questdbsf.spark.store.driver.WaitingSlot;
 import org.questdbsf.status.SenderState;
 
 /**
- * Judges whether one {@linkplain org.questdbsf.spark.state query} can reach QuestDB at one moment,
- * from what its executors, the driver and other queries have found.
+ * Judges whether one {@linkplain org.questdbsf.spark.monitor.state query} can reach QuestDB at one
+ * moment, from what its executors, the driver and other queries have found.
  */
 final class ConnectionRules {
   private final QueryState query;

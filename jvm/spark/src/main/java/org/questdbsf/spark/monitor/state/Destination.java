@@ -12,9 +12,9 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.status.SenderState;
 
 /**
- * The driver's record of one {@linkplain org.questdbsf.spark.state query}'s writes that have the
- * same settings. It tracks the health of their connections from each executor and from the driver,
- * and announces outages and recoveries. Only a stream with {@code foreachBatch} has several
+ * The driver's record of one {@linkplain org.questdbsf.spark.monitor.state query}'s writes that
+ * have the same settings. It tracks the health of their connections from each executor and from the
+ * driver, and announces outages and recoveries. Only a stream with {@code foreachBatch} has several
  * destinations.
  *
  * <p>An outage can be found in three ways, each with its own field: by a write's checks at its

@@ -3,9 +3,9 @@ package org.questdbsf.spark.monitor.state;
 import org.questdbsf.spark.report.MetricValues;
 
 /**
- * Counts the rows that one {@linkplain org.questdbsf.spark.state query} has written to one place,
- * and how many were dropped. Each row enters both the totals and the dropped share of the latest
- * rows. A restarted stream begins anew.
+ * Counts the rows that one {@linkplain org.questdbsf.spark.monitor.state query} has written to one
+ * place, and how many were dropped. Each row enters both the totals and the dropped share of the
+ * latest rows. A restarted stream begins anew.
  *
  * <p>{@link org.questdbsf.spark await_visible} throws if most rows were dropped.
  */

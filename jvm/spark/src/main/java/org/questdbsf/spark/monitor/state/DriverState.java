@@ -30,10 +30,10 @@ import org.questdbsf.spark.store.driver.WaitingSlot;
 import org.questdbsf.status.SenderState;
 
 /**
- * The Spark driver's record of all {@linkplain org.questdbsf.spark.state queries} that write to
- * QuestDB: their counters, health and undelivered rows. Most public methods make one update. One
- * thread calls them, within {@link #apply}, which then recomputes the {@linkplain Verdict verdict}
- * of each changed query.
+ * The Spark driver's record of all {@linkplain org.questdbsf.spark.monitor.state queries} that
+ * write to QuestDB: their counters, health and undelivered rows. Most public methods make one
+ * update. One thread calls them, within {@link #apply}, which then recomputes the {@linkplain
+ * Verdict verdict} of each changed query.
  *
  * <p>{@link org.questdbsf.spark await_visible} covers the writes of its {@link Caller}: a Spark
  * Connect client, or the whole application.

@@ -9,7 +9,7 @@ import org.questdbsf.spark.report.Verdict;
  *
  * <ul>
  *   <li>{@link #ofRun}: over half of a run's rows were dropped, or over half of one table's rows. A
- *       stream's {@linkplain org.questdbsf.spark.state expired} rows are left out here.
+ *       stream's {@linkplain org.questdbsf.spark.monitor.state expired} rows are left out here.
  *   <li>{@link #ofLatestRows}: a stream's streak, its latest stretch of mostly dropped rows, is too
  *       long. That takes {@link #MIN_STREAK} bad rows, or more expired rows than the run has kept
  *       in that table.

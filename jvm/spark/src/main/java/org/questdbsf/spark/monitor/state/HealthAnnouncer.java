@@ -16,8 +16,8 @@ import org.questdbsf.status.SenderState;
 
 /**
  * Sends a health event to the user's handlers, and a line to the log, when the health of one
- * {@linkplain org.questdbsf.spark.state query} changes. It remembers what it has announced, so that
- * it repeats nothing.
+ * {@linkplain org.questdbsf.spark.monitor.state query} changes. It remembers what it has announced,
+ * so that it repeats nothing.
  *
  * <p>The driver and each executor find an outage, and its end, on their own. Each finding gets a
  * line in the log, but an event only if it changes the state of the whole query. So an outage has

@@ -17,9 +17,9 @@ import org.questdbsf.spark.store.driver.WaitingSlot;
 
 /**
  * Counts the rows of one query and how many were dropped, so that the user can be warned when most
- * are. Each {@linkplain org.questdbsf.spark.state destination} has counts of its own, which this
- * class keeps in step with the query's totals. It also excuses drops of which the user has been
- * told, and keeps what the warning quotes.
+ * are. Each {@linkplain org.questdbsf.spark.monitor.state destination} has counts of its own, which
+ * this class keeps in step with the query's totals. It also excuses drops of which the user has
+ * been told, and keeps what the warning quotes.
  *
  * <ul>
  *   <li>The backlog of an adopted {@linkplain org.questdbsf.spark slot} may be dropped too, so its

@@ -12,10 +12,10 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.store.driver.WaitingSlot;
 
 /**
- * The health of one {@linkplain org.questdbsf.spark.state query} at one moment. The constructor
- * derives the verdicts that users see, and a new instance is made after each change of the query.
- * Making one also updates two things in the query: which {@linkplain org.questdbsf.spark surveys}
- * are done, and since when each trouble has lasted.
+ * The health of one {@linkplain org.questdbsf.spark.monitor.state query} at one moment. The
+ * constructor derives the verdicts that users see, and a new instance is made after each change of
+ * the query. Making one also updates two things in the query: which {@linkplain org.questdbsf.spark
+ * surveys} are done, and since when each trouble has lasted.
  *
  * <p>Each verdict is the worst of its parts:
  *

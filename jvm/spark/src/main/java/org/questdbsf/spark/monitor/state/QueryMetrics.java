@@ -20,7 +20,8 @@ import org.questdbsf.spark.store.driver.WaitingSlot;
 
 /**
  * Computes a query's metrics from the executors' last reports. {@linkplain
- * org.questdbsf.spark.state Destinations} may share one {@link LaneGroup}, which counts once.
+ * org.questdbsf.spark.monitor.state Destinations} may share one {@link LaneGroup}, which counts
+ * once.
  */
 final class QueryMetrics {
   private QueryMetrics() {}

@@ -24,9 +24,9 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.store.driver.WaitingSlot;
 
 /**
- * A copy of one {@linkplain org.questdbsf.spark.state query}'s metrics and health at one moment,
- * which other threads may read. Python's {@code counters}, a stream's progress, the Spark UI and
- * the gauges are all rendered from it.
+ * A copy of one {@linkplain org.questdbsf.spark.monitor.state query}'s metrics and health at one
+ * moment, which other threads may read. Python's {@code counters}, a stream's progress, the Spark
+ * UI and the gauges are all rendered from it.
  *
  * @param target the table, or the column that names the table
  * @param servers as {@code host:port}; absent for a write that was refused at its start

@@ -22,8 +22,8 @@ import org.questdbsf.spark.store.driver.WaitingSlot;
 import org.questdbsf.spark.write.plan.Moves;
 
 /**
- * The driver's mutable record of one {@linkplain org.questdbsf.spark.state query} with all its
- * writes. It sums the counters and dropped rows, and {@link #refreshAndAnnounce} recomputes and
+ * The driver's mutable record of one {@linkplain org.questdbsf.spark.monitor.state query} with all
+ * its writes. It sums the counters and dropped rows, and {@link #refreshAndAnnounce} recomputes and
  * announces the health.
  *
  * <p>Only the driver's event thread uses this class, so nothing is locked. Other classes read the

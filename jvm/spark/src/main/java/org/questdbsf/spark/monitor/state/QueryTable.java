@@ -22,8 +22,9 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.store.driver.WaitingSlot;
 
 /**
- * The driver's registry of {@linkplain org.questdbsf.spark.state queries} and their writes. It
- * looks them up for reports, displays and waits, and evicts old ones so that memory stays bounded.
+ * The driver's registry of {@linkplain org.questdbsf.spark.monitor.state queries} and their writes.
+ * It looks them up for reports, displays and waits, and evicts old ones so that memory stays
+ * bounded.
  *
  * <ul>
  *   <li>An active query runs, or has rows waiting on disk.

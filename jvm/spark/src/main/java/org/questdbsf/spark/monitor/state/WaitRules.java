@@ -5,7 +5,7 @@ import org.questdbsf.spark.report.Verdict;
 import org.questdbsf.spark.store.driver.WaitingSlot;
 
 /**
- * Decides from a {@linkplain org.questdbsf.spark.state query}'s health when {@link
+ * Decides from a {@linkplain org.questdbsf.spark.monitor.state query}'s health when {@link
  * org.questdbsf.spark await_visible} must fail, and which verdict its error shows.
  *
  * <p>Terms:

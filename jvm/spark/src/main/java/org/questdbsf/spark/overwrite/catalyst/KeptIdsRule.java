@@ -83,6 +83,7 @@ public final class KeptIdsRule {
     this.ownReads = ownReads;
   }
 
+  /** Returns the overwrite with the IDs, or the same plan if it needs none. */
   public static LogicalPlan apply(SparkSession session, LogicalPlan plan) {
     WriteTarget target = Targets.targetOf(plan).orElse(null);
     if (target == null

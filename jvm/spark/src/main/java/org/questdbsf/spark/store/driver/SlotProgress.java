@@ -24,6 +24,7 @@ public final class SlotProgress {
   /** Lower than the FSN of any frame. */
   private static final long NOTHING_ACKED = -1;
 
+  /** A slot's directory on one host. */
   public record Place(String host, String slot) {}
 
   /**

@@ -263,6 +263,7 @@ public final class Lane {
     return incarnation;
   }
 
+  /** Adds this lane's counters to the totals. */
   public void addTo(MetricValues totals) {
     SenderCounters counts = sender.counters();
     totals.add(SfMetric.FRAMES_WRITTEN, counts.framesWritten());

@@ -25,6 +25,7 @@ public record LaneDraft(
     ErrorListener errors,
     Consumer<Warning> warnings) {
 
+  /** Takes the errors of a lane's sender. */
   @FunctionalInterface
   public interface ErrorListener {
     /** Called on a thread of the engine; {@code slot} is the directory, or the lane's name. */

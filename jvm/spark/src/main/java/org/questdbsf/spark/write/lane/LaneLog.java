@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write.lane;
 
+import org.questdbsf.error.SfException;
 import org.questdbsf.spark.report.OrderView;
 import org.questdbsf.spark.write.plan.LaneSettings;
 

@@ -30,6 +30,7 @@ public final class StagingWriter {
     this.attempt = attempt;
   }
 
+  /** Sends a frame to its staging table through the lane, with a number for each row. */
   public void publish(Lane lane, HeldFrame held) throws InterruptedException {
     String staging = StagedRows.name(prefix, held.table());
     lane.tables().declareStaging(held.rows().table(), staging, settings);

@@ -2,6 +2,7 @@ package org.questdbsf.spark.write.pool;
 
 import java.util.List;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
 import org.questdbsf.spark.monitor.executor.MeteredPool;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.SlotStatus;
@@ -11,6 +12,7 @@ import org.questdbsf.spark.write.plan.LaneSettings;
 
 /** Gives each pool of an executor its {@link LaneLog}, and has what these logs share. */
 public interface LaneLogs {
+  /** Creates the logs of one executor. */
   @FunctionalInterface
   interface Factory {
     LaneLogs create(LaneOpener.Shared shared, Pools pools);

@@ -41,6 +41,7 @@ public record SfCommitMessage(
     IdDigest ids)
     implements WriterCommitMessage {
 
+  /** The message of the calling task, before its decorators add to it. */
   public static SfCommitMessage of(
       TaskReport report,
       long taskId,
@@ -69,6 +70,7 @@ public record SfCommitMessage(
         null);
   }
 
+  /** Adds the task's count of bad messages. */
   public SfCommitMessage with(LetterLimit.Tally counted) {
     return new SfCommitMessage(
         report,

@@ -1,0 +1,10 @@
+/**
+ * The driver's commit of an append or a micro-batch.
+ *
+ * <p>{@link org.questdbsf.spark.write.commit.ExactCommit} tells the tasks to hold their rows within
+ * the {@code HeldMemory}, and then stores them once, as {@code DriverRows}. The markers and the
+ * transaction are in {@code org.questdbsf.exact}. {@code TaskCommits} evaluates the tasks'
+ * messages, also if the tasks have written to the table themselves.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.spark.write.commit;

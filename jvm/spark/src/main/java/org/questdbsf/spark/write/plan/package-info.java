@@ -1,0 +1,26 @@
+/**
+ * The write plan: derived from options and schema before the first row, and sent to the executors.
+ *
+ * <p>Reading order: {@link org.questdbsf.spark.write.plan.FlatSchema} (structs and names) and
+ * {@code ImpliedOptions}; {@link org.questdbsf.spark.write.plan.SchemaCheck} with {@code
+ * TypeChoice}, {@link org.questdbsf.spark.write.plan.SparkType} and {@link
+ * org.questdbsf.convert.ColumnType}; its result {@link org.questdbsf.spark.write.plan.RowPlan},
+ * with a {@code ColumnPlan} per column; {@link org.questdbsf.spark.write.plan.SenderSettings} (the
+ * sink's options as the engine's); {@link org.questdbsf.spark.write.plan.LaneSettings}, which holds
+ * all of it; {@code TaskSlots} (how many tasks run at once on an executor).
+ *
+ * <p>{@link org.questdbsf.spark.write.plan.TypesToRecord} says which new columns get a recorded
+ * type, and {@link org.questdbsf.spark.write.plan.RecordedColumns} fits a plan to those that have
+ * one. {@code TextColumns} finds the columns that a table stores as text.
+ *
+ * <p>A new column type needs {@code SparkType} and {@code TypeChoice} here, the engine's {@code
+ * ColumnType} and {@code ColumnConverter}, {@code write.encode.FieldWriters}, and {@code
+ * read.ReadSchema}.
+ *
+ * <p>{@code ConversionAdvice} names the conversion for a refused column. {@code Moves} recognizes a
+ * restart with another address or login. {@code RowGuards} has the checks that are left to tasks.
+ *
+ * <p>Must not depend on: anything that holds a connection, a file or a thread.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.spark.write.plan;

@@ -1,7 +1,0 @@
-package org.questdbsf.plantedsink.lane;
-
-class Pool {
-  static class Listener {
-    Telemetry telemetry;
-  }
-}

@@ -1,5 +1,0 @@
-package org.questdbsf.plantedsink.lane;
-
-class Telemetry {
-  Pool pool;
-}

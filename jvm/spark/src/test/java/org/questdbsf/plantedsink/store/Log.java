@@ -1,0 +1,3 @@
+package org.questdbsf.plantedsink.store;
+
+public class Log {}

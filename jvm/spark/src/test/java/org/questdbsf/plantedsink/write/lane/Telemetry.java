@@ -1,0 +1,5 @@
+package org.questdbsf.plantedsink.write.lane;
+
+class Telemetry {
+  Pool pool;
+}
