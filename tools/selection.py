@@ -70,7 +70,13 @@ class Subject:
 SUBJECTS = {
     "writing": Subject(
         java=(
-            *("spark.[A-Z]*", "spark.write.*", "spark.options.*", "spark.store.*", "spark.checks.*"),
+            *(
+                "spark.[A-Z]*",
+                "spark.write.*",
+                "spark.options.*",
+                "spark.store.*",
+                "spark.checks.*",
+            ),
             *("spark.json.*", "spark.parse.*", "spark.deadletter.*", "spark.internals.*"),
             *("spark.query.*", "admission.*", "convert.*", "order.*"),
         ),

@@ -44,9 +44,9 @@ class Bar:
 BARS = {
     bar.key: bar
     for bar in (
-        Bar("default_vs_jdbc", "A default write, against JDBC", 4),
-        Bar("default_vs_java", "A default write, against the Java client", 1),
-        Bar("default_vs_released", "A default write, against the Python client", 1),
+        Bar("default_vs_jdbc", "A default write, against JDBC", 7),
+        Bar("default_vs_java", "A default write, against the Java client", 2),
+        Bar("default_vs_released", "A default write, against the Python client", 1.2),
         Bar("database_vs_java", "A write with atomic=off, against the Java client", 2),
         Bar("database_vs_released", "A write with atomic=off, against the Python client", 1.2),
         Bar("database_vs_jdbc", "A write with atomic=off, against JDBC", 7),

@@ -119,7 +119,9 @@ DRIVER_FAULTS = (
         "if (found.isOk()) {",
         "if (found.isOk() || found.causeKind() == CauseKind.LOGIN) {",
     ),
-    fault("a batch that waits has no age", "monitor/state/QueryState", "health.batchWaits()", "false"),
+    fault(
+        "a batch that waits has no age", "monitor/state/QueryState", "health.batchWaits()", "false"
+    ),
     fault(
         "a stream misses the writes of its other threads",
         "monitor/state/DriverState",

@@ -117,7 +117,8 @@ CASES = [
     ),
     *each(
         f"tls=off ack_timeout_millis={LONGEST} frame_rows=9 frame_bytes=64k max_symbols_per_slot=9"
-        " on_unknown_error=halt sf_max_bytes=1m sql_path=/exec record_types=off",
+        " on_unknown_error=halt sf_max_bytes=1m sql_path=/exec record_types=off"
+        " allow=COLUMNS_OMITTED ntz_zone=UTC nulls_boolean=zero nulls_byte=zero nulls_short=zero",
         *(NO, OK, OK, "keys of this client"),
     ),
     *each(

@@ -34,7 +34,7 @@ class PackagesTest {
       report              internals
       losses              deadletter report
       read.catalyst       internals options query
-      write.plan          deadletter options query
+      write.plan          deadletter options
       catalog.catalyst    internals options query read.catalyst
       checks.views        losses
       merge.catalyst      internals options query read.catalyst
@@ -43,37 +43,37 @@ class PackagesTest {
       store.driver        losses report
       write.encode        internals options write.plan
       write.rowid         internals options query report write.plan
+      write.start         deadletter internals options query report write.plan
       advice              write.encode write.plan
+      catalog.table       catalog.catalyst internals options read report write.plan write.rowid write.start
+      command             catalog.catalyst internals internals.ui options query report write.plan write.start
       extension           catalog.catalyst internals merge.catalyst options overwrite.catalyst query read.catalyst
       json                options write.encode write.plan
       monitor.state       deadletter losses options report store.driver write.plan
+      staged              internals query report write.start
       deadletter.executor deadletter json options report write.encode write.plan
       json.frame          error internals json options write.encode write.plan
       losses.repair       deadletter internals json losses options query read.catalyst report write.plan write.rowid
       monitor.watch       internals monitor.state report write.plan
-      write.start         deadletter internals monitor.state options query report write.plan
-      catalog.table       catalog.catalyst internals options read report write.plan write.rowid write.start
-      command             catalog.catalyst internals internals.ui options query report write.plan write.start
-      parse               error json.frame options write.plan
-      staged              internals query report write.plan write.start
-      write.lane          deadletter.executor options report write.encode write.plan write.rowid
-      monitor             checks.views deadletter error internals internals.ui losses monitor.state monitor.watch options query report staged write.plan write.start
-      monitor.executor    options report write.lane write.plan
       sql                 catalog.table internals options read report
+      monitor             checks.views deadletter error internals internals.ui losses monitor.state monitor.watch options query report staged write.plan write.start
+      parse               error json.frame options write.plan
+      write.lane          deadletter.executor options report write.encode write.plan write.rowid
       driver              command monitor options report
+      monitor.executor    options report write.lane write.plan
       monitor.ui          internals internals.ui monitor monitor.state options report
-      write.pool          deadletter.executor monitor.executor options report write.lane write.plan
       overwrite           catalog.table error internals monitor monitor.state monitor.ui options overwrite.catalyst read read.catalyst staged write.plan
+      write.pool          deadletter.executor monitor.executor options report write.lane write.plan
       write.task          deadletter.executor error internals json monitor.watch options query report write.encode write.lane write.plan write.pool write.rowid write.start
-      deadletter.write    deadletter deadletter.executor error json report write.encode write.plan write.pool write.task
+      deadletter.write    deadletter.executor error json report write.encode write.plan write.pool write.task
       json.write          json options write.encode write.plan write.rowid write.task
       write.gather        internals monitor options query report write.plan write.task
-      write.commit        deadletter error internals losses monitor monitor.executor monitor.watch options report write.encode write.gather write.lane write.plan write.pool write.task
+      write.commit        deadletter error internals losses monitor monitor.executor monitor.watch options report write.gather write.lane write.plan write.pool write.task
       write               deadletter deadletter.executor deadletter.write error internals json json.write losses monitor monitor.executor monitor.state monitor.ui monitor.watch options overwrite query read report staged write.commit write.encode write.gather write.lane write.plan write.pool write.rowid write.start write.task
       advice.statement    error internals options read.catalyst write write.plan write.start
       checks              deadletter.write internals json monitor monitor.state monitor.watch options report write write.commit write.encode write.lane write.plan write.task
       store               checks deadletter.executor monitor.executor options report write.lane write.plan write.pool
-      wiring              advice checks store write write.encode write.lane write.plan write.pool
+      wiring              advice checks store write write.encode write.plan write.pool
       merge               catalog.table error internals merge.catalyst options overwrite query read staged wiring write
       catalog             advice.statement catalog.catalyst catalog.table error internals merge merge.catalyst monitor options overwrite overwrite.catalyst query read read.catalyst report staged wiring write write.plan write.rowid write.start write.task
       top                 advice.statement catalog catalog.catalyst catalog.table error extension internals monitor monitor.executor options query read read.catalyst report store wiring write write.pool write.start
