@@ -7,7 +7,7 @@
  *
  * <p>The commit runs on the server, in {@code org.questdbsf.staged}. There, {@code
  * commit.MergeCommit} checks for conflicts with other writers, by the {@code request.BeforeImage}
- * of the rows that were read.
+ * of the rows that were read, or else by a {@code request.LostUpdateCheck}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.merge;

@@ -15,8 +15,9 @@
  * that {@code Arrangement} to its tasks. {@code gather} reduces the number of tasks.
  *
  * <p>Must not depend on: {@code store}, {@code advice} or {@code checks}, and neither must the
- * packages below. A write takes them as interfaces, through its {@code WriteFeatures}: a {@code
- * LaneLog}, a {@code WriteObserver}, and a {@code StatedWrite}.
+ * packages below. A write takes them as interfaces: a {@code LaneLog}, a {@code WriteObserver} and
+ * the advice for a row through its {@code WriteFeatures}, and a {@code StatedWrite} from its
+ * format.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.write;

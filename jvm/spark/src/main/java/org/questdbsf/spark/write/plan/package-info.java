@@ -13,14 +13,13 @@
  * type, and {@link org.questdbsf.spark.write.plan.RecordedColumns} fits a plan to those that have
  * one. {@code TextColumns} finds the columns that a table stores as text.
  *
- * <p>A new column type needs {@code SparkType} and {@code TypeChoice} here, the engine's {@code
- * ColumnType} and {@code ColumnConverter}, {@code write.encode.FieldWriters}, and {@code
- * read.ReadSchema}.
+ * <p>To support another Spark type, change {@code SparkType} and {@code TypeChoice} here, {@code
+ * write.encode.FieldWriters}, and {@code read.ReadSchema}.
  *
  * <p>{@code ConversionAdvice} names the conversion for a refused column. {@code Moves} recognizes a
  * restart with another address or login. {@code RowGuards} has the checks that are left to tasks.
  *
- * <p>Must not depend on: anything that holds a connection, a file or a thread.
+ * <p>Must not depend on: lanes, or the running of a write.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.write.plan;
