@@ -77,7 +77,7 @@ SUBJECTS = {
                 "spark.store.*",
                 "spark.checks.*",
             ),
-            *("spark.json.*", "spark.parse.*", "spark.deadletter.*", "spark.internals.*"),
+            *("spark.json.*", "spark.deadletter.*", "spark.internals.*"),
             *("spark.query.*", "admission.*", "convert.*", "order.*"),
         ),
         python=("spark/writing",),
@@ -101,7 +101,7 @@ SUBJECTS = {
         python=("spark/monitoring",),
     ),
     "json": Subject(
-        java=("spark.json.*", "spark.parse.*", "message.*"),
+        java=("spark.json.*", "message.*"),
         python=("spark/writing/test_json*.py", "spark/writing/test_*message*.py"),
     ),
     "sender": Subject(

@@ -153,7 +153,10 @@ while [ $# -gt 0 ]; do
     python) empty_venv "$NEWEST_PYTHON" .venv ;;
     venv) main_venv ;;
     delta) spark_venv 4.3; tools/install.sh build/venvs/4.3/bin/python delta-spark==4.5.0 ;;
-    dbt) spark_venv 4.3; tools/install.sh build/venvs/4.3/bin/python dbt-spark==1.11.1 dbt-core==1.12.8 ;;
+    dbt) # Later releases need a parser that downloads its code from outside the package index.
+      spark_venv 4.3
+      tools/install.sh build/venvs/4.3/bin/python dbt-spark==1.11.1 dbt-core==1.12.0 dbt-core-experimental-parser==2.0.0a4
+      ;;
     spark) shift; spark_venv "${1:?spark needs a version}" ;;
     wheel) shift; install_wheel "${1:?wheel needs a version}" ;;
     *) die "unknown part $1: see the top of $0" ;;

@@ -67,7 +67,7 @@ def counters(query: StreamingQuery) -> Counters:
             ErrorCode.SPARK_UNSUPPORTED,
             "counters: this query's Spark session is stopped; to keep counters, record them with history(spark)",
         )
-    text = connector(context, "driver.QueryRegistry").counters(str(query.id))
+    text = connector(context, "monitor.QueryRegistry").counters(str(query.id))
     return _of_progress(query) if text is None else of_json(json.loads(text))
 
 

@@ -98,7 +98,7 @@ def _through_py4j(written: Any, is_stream: bool, table: str, millis: int, views:
             ErrorCode.SPARK_UNSUPPORTED,
             "await_visible: the Spark session is stopped; call it before spark.stop()",
         )
-    wait = connector(context, "driver.VisibilityWait")
+    wait = connector(context, "monitor.VisibilityWait")
     if is_stream:
         return str(wait.problemOfStream(written._jsq, millis, views))
     return str(wait.problem("", table, millis, views))

@@ -45,7 +45,7 @@ def check_files(
             stacklevel=2,
         )
         return
-    skipped = connector(context_of(spark, "check_files"), "repair.SkippedFiles")
+    skipped = connector(context_of(spark, "check_files"), "losses.repair.SkippedFiles")
     with own_errors():
         skipped.check(
             spark._jsparkSession, os.fspath(path), os.fspath(checkpoint), source, recursive

@@ -103,7 +103,7 @@ def plan(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -> WritePla
     """
     context = context_of(frame.sparkSession, "plan")
     chosen = options if isinstance(options, SinkOptions) else SinkOptions.of(options)
-    preview = connector(context, "driver.check.WritePreview")
+    preview = connector(context, "write.start.WritePreview")
     try:
         text = preview.jsonOf(frame._jdf.schema(), chosen.to_options(), frame.isStreaming)
     except Exception as error:

@@ -53,7 +53,7 @@ class Repair:
         self._logged_times: dict[str, int] = {}
         self._logged_folders: set[str] = set()
         texts = {name: _text(value) for name, value in dict(options).items() if value is not None}
-        create = connector(context_of(spark, "Repair"), "repair.StreamRepair")
+        create = connector(context_of(spark, "Repair"), "losses.repair.StreamRepair")
         with own_errors():
             self._java = create(
                 spark._jsparkSession, self._checkpoint, os.fspath(alarm_file), texts

@@ -371,6 +371,10 @@ def context_of(spark: Any, function: str) -> Any:
 
 def connector(context: Any, name: str) -> Any:
     """A public class of the connector in the JVM of a context."""
+    has_jar = _java_class(context._jvm, "sender.BuildInfo") is not None
+    # The version comes first, because another release may have the class in another package.
+    if has_jar and (problem := _mismatch(context._jvm)) is not None:
+        raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
     found = _java_class(context._jvm, f"spark.{name}")
     if found is None:
         raise SetupError(
@@ -378,8 +382,6 @@ def connector(context: Any, name: str) -> Any:
             "this Spark session does not have the questdb-sf jar: build it with "
             "configure(SparkSession.builder).getOrCreate() in a new Python process",
         )
-    if (problem := _mismatch(context._jvm)) is not None:
-        raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
     return found
 
 
