@@ -227,7 +227,7 @@ def test_stored_rows_outlast_an_outage_and_a_restart(job, spark, server, tmp_pat
         query = job.start(write)
         query.processAllAvailable()
         assert "They are sent when the cause is gone" in counters(query).advice
-        (outage,) = warnings("spark.driver.")
+        (outage,) = warnings("spark.monitor.")
         assert f"Query {query.id}" in outage
         end_writes(spark)
         eventually(
