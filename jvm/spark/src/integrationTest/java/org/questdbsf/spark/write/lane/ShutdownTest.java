@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.spark.wiring.Features;
 
 /** Tests stopping executors during JVM shutdown. */
 @Timeout(600)
@@ -19,7 +20,7 @@ class ShutdownTest {
     /** Ends at once; Spark stops the plugin from a shutdown hook. */
     public static void main(String[] args) {
       Runtime.getRuntime()
-          .addShutdownHook(new Thread(() -> LanePools.shared().publisher().disconnect()));
+          .addShutdownHook(new Thread(() -> Features.ALL.pools().publisher().disconnect()));
     }
   }
 

@@ -29,6 +29,7 @@ import org.questdbsf.spark.Relay;
 import org.questdbsf.spark.TestSpark;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.store.SlotLogs;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.Planned;
 import org.questdbsf.spark.write.plan.RowPlan;
@@ -55,7 +56,7 @@ class LaneStressTest {
   private final Collection<String> wrong = new ConcurrentLinkedQueue<>();
   private final AtomicInteger tasks = new AtomicInteger();
   private volatile long end;
-  private final LanePools pools = new LanePools(EngineContext.shared());
+  private final LanePools pools = new LanePools(EngineContext.shared(), SlotLogs::new);
 
   @AfterEach
   void close() {

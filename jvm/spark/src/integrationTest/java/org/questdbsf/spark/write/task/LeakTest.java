@@ -24,6 +24,7 @@ import org.questdbsf.spark.TestSpark;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.store.SlotLogs;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.Planned;
 import org.questdbsf.spark.write.plan.RowPlan;
@@ -38,7 +39,7 @@ class LeakTest {
   private static final TestServer SERVER = TestSpark.SERVER;
   private static final StructType SCHEMA = StructType.fromDDL("id bigint, ts timestamp");
 
-  private final LanePools pools = new LanePools(EngineContext.shared());
+  private final LanePools pools = new LanePools(EngineContext.shared(), SlotLogs::new);
 
   @AfterEach
   void close() {
