@@ -13,14 +13,17 @@ public record ConnectionBudget(int maxConnections, int executors) implements Ser
 
   private static final int AMPLE_SHARE = 16;
 
-  /** The WebSockets of one executor. */
+  /** The driver's commit of held rows opens a WebSocket, and a connection for its lookups. */
+  private static final int FOR_COMMIT = 2;
+
+  /** The WebSockets of one executor. They leave room for the driver's commit, if they can. */
   public int webSockets() {
-    return Math.max(1, share() - 1);
+    return Math.max(1, shareOf(maxConnections - FOR_COMMIT) - 1);
   }
 
   /** Whether the budget is too small for all executors to be connected at once. */
   public boolean isScarce() {
-    return share() < 2;
+    return shareOf(maxConnections) < 2;
   }
 
   /** Whether the driver may keep a connection for SQL. */
@@ -29,7 +32,7 @@ public record ConnectionBudget(int maxConnections, int executors) implements Ser
     return each >= AMPLE_SHARE || each > 1 && (maxConnections - 1) % Math.max(1, executors) > 0;
   }
 
-  private int share() {
-    return (maxConnections - (hasSpare() ? 2 : 1)) / Math.max(1, executors);
+  private int shareOf(int connections) {
+    return (connections - (hasSpare() ? 2 : 1)) / Math.max(1, executors);
   }
 }

@@ -77,7 +77,7 @@ class TurnsTest implements ScriptServer.Script {
 
   @Test
   void manySendersStayWithinTheirShareAndSendEachFrameOnce() throws Exception {
-    budget.set(new ConnectionBudget(13, 3));
+    budget.set(new ConnectionBudget(16, 3));
     for (int i = 0; i < 12; i++) {
       sender("");
     }
@@ -143,6 +143,13 @@ class TurnsTest implements ScriptServer.Script {
   }
 
   @Test
+  void theExecutorsLeaveRoomForTheDriversCommit() {
+    // The driver has one connection for SQL and two for a commit. The executor has one for SQL.
+    assertEquals(8, new ConnectionBudget(12, 1).webSockets());
+    assertEquals(1, ONE.webSockets());
+  }
+
+  @Test
   void theShareFollowsTheNumberOfExecutors() throws Exception {
     budget.set(new ConnectionBudget(13, 1));
     for (int i = 0; i < 4; i++) {
@@ -150,7 +157,7 @@ class TurnsTest implements ScriptServer.Script {
       sender.awaitAcked(Senders.publish(sender, "t" + i, 0, 1));
     }
     assertEquals(4, open());
-    budget.set(new ConnectionBudget(13, 4));
+    budget.set(new ConnectionBudget(17, 4));
     for (Sender sender : senders) {
       sender.awaitAcked(Senders.publish(sender, "more" + senders.indexOf(sender), 0, 1));
     }
