@@ -37,13 +37,13 @@ class PackagesTest {
       """
       error
       lexer
+      slot.io
+      runtime        error slot.io
       qwp            error
-      qwp.encode     error qwp
+      qwp.encode     error qwp runtime
       qwp.frame      qwp qwp.encode
       qwp.result     error qwp
       convert        error qwp qwp.encode qwp.frame
-      slot.io
-      runtime        error slot.io
       slot.log       error runtime slot.io
       slot.files     runtime slot.io slot.log
       slot.recovery  error slot.files slot.io slot.log

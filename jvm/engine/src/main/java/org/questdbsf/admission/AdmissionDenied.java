@@ -4,6 +4,7 @@ import org.questdbsf.error.CauseKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Thrown when an {@link AdmissionCheck} refuses a connection. A terminal denial, such as an
@@ -34,7 +35,7 @@ public final class AdmissionDenied extends Exception implements CauseKind.Carrie
       String table,
       String problem,
       Exception cause) {
-    String message = "table '%s' on %s %s.".formatted(table, endpoint, problem);
+    String message = "table '%s' on %s %s.".formatted(StandIns.shown(table), endpoint, problem);
     return new AdmissionDenied(terminal, table, new SfException(code, message, cause));
   }
 

@@ -6,6 +6,7 @@ import org.questdbsf.convert.ClockChange;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -30,7 +31,7 @@ public final class AmbiguousTimes {
             WarningCode.AMBIGUOUS_LOCAL_TIME,
             "Table '{}': {} Compare that period with the source, and let the source send"
                 + " timestamps with their offset.",
-            table,
+            StandIns.shown(table),
             change.describe());
       }
     };

@@ -31,6 +31,7 @@ import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Decides when one connection looks its tables up, and what each answer means for its frames. It
@@ -575,7 +576,7 @@ final class ConnectionTables implements TableWatch {
         Obstacle.Kind.LOG,
         "table '%s' on %s %s a change of columns in its log, of which the server has applied %s of %s transactions. %s"
             .formatted(
-                table.name(),
+                StandIns.shown(table.name()),
                 endpoint,
                 log.changing() ? "has" : "may have",
                 log.applied(),

@@ -16,6 +16,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.Wait;
 
 /**
@@ -149,7 +150,10 @@ final class DedupKeyRepair {
             + " the server's defaults. To get the configured ones, stop the senders, drop the"
             + " table again, and restart them. Copy its rows first, because they are not sent"
             + " again.")
-        .formatted(found.name(), endpoint, statement(found.name(), requestedKeys(spec, found)));
+        .formatted(
+            StandIns.shown(found.name()),
+            endpoint,
+            statement(StandIns.shown(found.name()), requestedKeys(spec, found)));
   }
 
   private static String statement(String table, Set<String> keys) {
@@ -158,7 +162,7 @@ final class DedupKeyRepair {
 
   private static AdmissionDenied denied(
       boolean terminal, Endpoint endpoint, TableSpec spec, String detail, SqlFailure cause) {
-    String reason = cause == null ? detail : detail + ": " + cause.describe();
+    String reason = cause == null ? detail : detail + ": " + cause.describeForUser();
     String problem =
         ("was dropped while rows were in flight, and the server recreated it without the dedup keys"
                 + " %s, which cannot be enabled: %s; enable the keys manually, or copy its rows and"

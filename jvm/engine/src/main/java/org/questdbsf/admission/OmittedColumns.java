@@ -22,6 +22,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -155,6 +156,6 @@ public record OmittedColumns(TableDescription table, List<String> names) {
   @Override
   public String toString() {
     return "columns [%s] of table '%s'"
-        .formatted(Escaping.excerpt(String.join(", ", names)), table.name());
+        .formatted(Escaping.excerpt(String.join(", ", names)), StandIns.shown(table.name()));
   }
 }

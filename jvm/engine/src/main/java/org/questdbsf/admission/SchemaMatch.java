@@ -43,6 +43,7 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.StoredColumn;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -365,7 +366,7 @@ public final class SchemaMatch {
           "Rows for table '{}' have a null sf_row_id, which is a key. Such rows replace each other,"
               + " and older rows without an ID, if their timestamps are equal. Give each row a UUID"
               + " of its own.",
-          spec.table());
+          StandIns.shown(spec.table()));
     }
   }
 

@@ -527,7 +527,8 @@ public final class TableCheck implements AdmissionCheck {
 
   /** The denial for a lookup that is repeated. */
   static AdmissionDenied retry(Endpoint endpoint, TableSpec spec, SqlFailure e) {
-    String why = e.isUnanswered() ? ConnectionLimit.explain(e.describe()) : e.describe();
+    String why =
+        e.isUnanswered() ? ConnectionLimit.explain(e.describeForUser()) : e.describeForUser();
     String login = e.isExpiredLogin() ? "; renew the token or password" : "";
     String problem = "cannot be checked through SQL: " + why + e.doubt() + login + "; will retry";
     return AdmissionDenied.of(false, ErrorCode.CONNECT_FAILED, endpoint, spec.table(), problem, e);
@@ -546,7 +547,7 @@ public final class TableCheck implements AdmissionCheck {
               : "See the server's log";
       String problem =
           "cannot be read, so rows sent to it could be lost: %s. %s"
-              .formatted(e.describe(), advice);
+              .formatted(e.describeForUser(), advice);
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
     // Only a description tells how to cast times, and this login may get one again.
@@ -558,7 +559,7 @@ public final class TableCheck implements AdmissionCheck {
       String problem =
           ("cannot be checked through SQL: %s (path: %s); %s, or remove exactly_once, create_table,"
                   + " on_missing_table, require_dedup and update_keys or dedup_keys, which need it")
-              .formatted(e.describe(), sql.path(), e.advice());
+              .formatted(e.describeForUser(), sql.path(), e.advice());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
     if (e.isBlocked()) {
@@ -566,7 +567,7 @@ public final class TableCheck implements AdmissionCheck {
           ("cannot be checked through SQL: %s (path: %s); %s. To write without checks, set"
                   + " sql_path=off. The server can then round values and discard rows, and a retry"
                   + " can create duplicates")
-              .formatted(e.describe(), sql.path(), e.advice());
+              .formatted(e.describeForUser(), sql.path(), e.advice());
       throw AdmissionDenied.of(true, ErrorCode.CONFIG_MISSING, endpoint, spec.table(), problem, e);
     }
   }

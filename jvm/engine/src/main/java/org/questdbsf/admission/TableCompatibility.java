@@ -18,6 +18,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.StandIns;
 
 /** Compares a table with its requirements. Every mismatch is terminal, because it will persist. */
 public final class TableCompatibility {
@@ -98,7 +99,8 @@ public final class TableCompatibility {
             facts.name(),
             List.of(
                 problem.formatted(
-                    Sql.identifier(facts.name()), TableDdl.upsertKeys(facts.dedupKeys()))));
+                    Sql.identifier(StandIns.shown(facts.name())),
+                    TableDdl.upsertKeys(facts.dedupKeys()))));
       }
     } catch (SqlFailure e) {
       throw TableCheck.retry(endpoint, spec, e);
@@ -184,7 +186,7 @@ public final class TableCompatibility {
             + " and the rows of other clients replace each other if their timestamps are equal."
             + " If the table has other writers, use a new table")
         .formatted(
-            Sql.identifier(table),
+            Sql.identifier(StandIns.shown(table)),
             TableSpec.ROW_ID,
             enableKeys(table, List.of(designated, TableSpec.ROW_ID)));
   }
@@ -192,7 +194,7 @@ public final class TableCompatibility {
   /** The statement that gives a table these keys, among which is its designated timestamp. */
   public static String enableKeys(String table, Collection<String> keys) {
     return "ALTER TABLE %s DEDUP ENABLE %s"
-        .formatted(Sql.identifier(table), TableDdl.upsertKeys(keys));
+        .formatted(Sql.identifier(StandIns.shown(table)), TableDdl.upsertKeys(keys));
   }
 
   static boolean sameNames(Collection<String> a, Collection<String> b) {

@@ -29,6 +29,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 import org.slf4j.Logger;
 
 /**
@@ -80,11 +81,11 @@ final class TableDdl {
         return addRemainingColumns(sql, endpoint, spec, found.get());
       }
     } catch (SqlFailure e) {
-      String problem = "cannot be checked: " + e.describe();
+      String problem = "cannot be checked: " + e.describeForUser();
       throw AdmissionDenied.of(false, ErrorCode.TABLE_MISSING, endpoint, table, problem, e);
     }
     boolean terminal = refused != null && refused.isPermanent();
-    String reason = refused == null ? "it still does not exist" : refused.describe();
+    String reason = refused == null ? "it still does not exist" : refused.describeForUser();
     String advice = terminal ? "create it manually or correct the options" : "will retry";
     String problem = "cannot be created with %s: %s; %s".formatted(ddl, reason, advice);
     throw AdmissionDenied.of(terminal, ErrorCode.TABLE_MISSING, endpoint, table, problem, refused);
@@ -121,7 +122,7 @@ final class TableDdl {
       String fallback = e.isPermanent() ? "" : ", or the server infers their types from the rows";
       String problem =
           "was created, but %s of its %s columns could not be added: %s; add them manually%s"
-              .formatted(rest.size(), spec.columns().size(), e.describe(), fallback);
+              .formatted(rest.size(), spec.columns().size(), e.describeForUser(), fallback);
       throw AdmissionDenied.of(
           e.isPermanent(), ErrorCode.TABLE_MISSING, endpoint, table, problem, e);
     }
@@ -144,7 +145,7 @@ final class TableDdl {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
           "table '%s' cannot be created without a designated timestamp; name its column."
-              .formatted(table));
+              .formatted(StandIns.shown(table)));
     }
     for (TableSpec.Column column : columns) {
       if (Names.fold(column.name()).equals(Names.fold(designated))) {
@@ -152,7 +153,7 @@ final class TableDdl {
             ErrorCode.NAME_INVALID,
             ("table '%s' cannot be created with '%s' as an ordinary column and '%s' as its"
                     + " designated timestamp; rename the column, or make it the timestamp.")
-                .formatted(table, column.name(), designated));
+                .formatted(StandIns.shown(table), column.name(), designated));
       }
     }
     String time = identifier(designated);
@@ -235,7 +236,8 @@ final class TableDdl {
         throw new SfException(
             ErrorCode.CONFIG_INVALID_VALUE,
             "dedup_keys names '%s', which is not a column of table '%s'; it has %s.%s"
-                .formatted(key, spec.table, names, adviceOnMissing(key, dedupKeys)));
+                .formatted(
+                    key, StandIns.shown(spec.table), names, adviceOnMissing(key, dedupKeys)));
       }
     }
   }

@@ -279,7 +279,7 @@ final class TableInspection {
 
   private void warnOnce(String format, SqlFailure e) {
     if (sql.context().warnOnce().isFirst(TableCheck.class, format + endpoint)) { // across all lanes
-      WarningLog.warn(LOG, WarningCode.TABLE_NOT_CHECKED, format, endpoint, e.describe());
+      WarningLog.warn(LOG, WarningCode.TABLE_NOT_CHECKED, format, endpoint, e.describeForUser());
     }
   }
 }

@@ -11,6 +11,7 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -83,7 +84,7 @@ public record TextColumn(TypeChange fix) implements Serializable {
             + " compared as text%s. If that is intended, %s. Otherwise %s.")
         .formatted(
             fix.column(),
-            fix.table(),
+            StandIns.shown(fix.table()),
             fix.from().ddl(),
             values,
             isNumber ? ", in which 9 is greater than 10" : "",

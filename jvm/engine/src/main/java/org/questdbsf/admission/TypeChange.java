@@ -8,6 +8,7 @@ import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * A change of a column's type that a warning or an error advises, with what it does to the stored
@@ -81,7 +82,7 @@ public record TypeChange(
 
   private String alter(ColumnType type) {
     return "ALTER TABLE %s ALTER COLUMN %s TYPE %s"
-        .formatted(Sql.identifier(table), Sql.identifier(column), type.ddl());
+        .formatted(Sql.identifier(StandIns.shown(table)), Sql.identifier(column), type.ddl());
   }
 
   /** What happens to stored values; null if all are kept. */

@@ -193,7 +193,6 @@ public final class FramesCommand {
     String reason = LocalDeadLetters.explanation(error);
     if (stagingTable != null) {
       kept = FramePeek.at(frame, 0, frame.length).withTable(tables.get(0).table());
-      reason = reason.replace(stagingTable, tables.get(0).table());
     }
     if (reasons.put(new Part(fsn, Base64.getEncoder().encodeToString(kept)), reason) == null) {
       refusedRows += error.rows();

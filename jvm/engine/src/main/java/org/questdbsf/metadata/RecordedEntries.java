@@ -17,6 +17,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -140,7 +141,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
           LOG,
           WarningCode.SPARK_TYPES_UNREADABLE,
           "Table '{}' on {}: {}. To get the types, {}.",
-          table.name(),
+          StandIns.shown(table.name()),
           host,
           RecordedTypes.unreadable(denial),
           RecordedTypes.GRANT);

@@ -7,6 +7,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Keeps a table's {@link Partitioning} in one row beside its {@link RecordedTypes}. Without that
@@ -54,7 +55,7 @@ public final class RecordedPartitioning {
         throw new SfException(
             ErrorCode.TABLE_MISMATCH,
             "a dynamic overwrite of table '%s' needs its partition columns from table %s, which this user may not read; %s."
-                .formatted(table.name(), RecordedTypes.TABLE, RecordedTypes.GRANT),
+                .formatted(StandIns.shown(table.name()), RecordedTypes.TABLE, RecordedTypes.GRANT),
             e);
       } else if (!e.isTableMissing()) {
         throw e;

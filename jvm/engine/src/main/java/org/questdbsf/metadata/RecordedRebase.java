@@ -9,6 +9,7 @@ import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.metadata.WalMetadata.Early;
 import org.questdbsf.metadata.WalMetadata.History;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.runtime.StandIns;
 import org.slf4j.Logger;
 
 /**
@@ -142,7 +143,7 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
              + " column_types")
             .formatted(
                 entry.column(),
-                table.name(),
+                StandIns.shown(table.name()),
                 Escaping.value(type.sparkType()),
                 RecordedEntries.copyStatement(id, table),
                 RecordedEntries.dropStatement(id));

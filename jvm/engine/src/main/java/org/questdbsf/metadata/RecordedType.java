@@ -6,6 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * The Spark type from which a column of times or texts was created.
@@ -75,6 +76,6 @@ public record RecordedType(String sparkType, String zone, String fault) implemen
         zone,
         ("the recorded type of column '%s' of table '%s' is damaged: %s. Correct its row in"
                 + " questdb_sf_types, or set record_types=off and read it with column_types")
-            .formatted(column, table.name(), how));
+            .formatted(column, StandIns.shown(table.name()), how));
   }
 }

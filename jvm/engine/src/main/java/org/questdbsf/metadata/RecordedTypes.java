@@ -16,6 +16,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
@@ -191,9 +192,9 @@ public final class RecordedTypes {
             "Cannot read the Spark types of table '{}' from table {}: {}. Timestamps are written as"
                 + " to plain TIMESTAMP columns, which shifts a value that has another type or zone"
                 + " than its column.",
-            table.name(),
+            StandIns.shown(table.name()),
             TABLE,
-            e.describe());
+            e.describeForUser());
       }
       return Map.of();
     }
@@ -326,7 +327,7 @@ public final class RecordedTypes {
     change(
         server,
         "Table %s may not say how a pipeline has partitioned table '%s', so its next run may fail. Remove partition_cols then"
-            .formatted(TABLE, table.name()),
+            .formatted(TABLE, StandIns.shown(table.name())),
         entries -> entries.put(table, table.name(), List.of(RecordedEntry.PARTITION_COLUMN), true));
   }
 
@@ -387,7 +388,7 @@ public final class RecordedTypes {
         ("The recorded Spark types of columns %s of table '%s' may remain in table %s, so reads may"
                 + " give columns of these names those types. Choose their types with"
                 + " schema(...) or column_types")
-            .formatted(columns, table.name(), TABLE),
+            .formatted(columns, StandIns.shown(table.name()), TABLE),
         entries -> {
           List<RecordedEntry> old = named(recent(entries, table), columns);
           entries.put(table, old.stream().map(RecordedEntry::forgotten).toList());
@@ -428,7 +429,7 @@ public final class RecordedTypes {
       throw new SfException(
           ErrorCode.QUERY_FAILED,
           "the partition columns of table '%s' could not be copied in table %s. Resolve the warning SPARK_TYPE_NOT_RECORDED, and run the write again."
-              .formatted(from.name(), TABLE));
+              .formatted(StandIns.shown(from.name()), TABLE));
     }
   }
 
@@ -472,7 +473,8 @@ public final class RecordedTypes {
             + " Date or a TimestampNTZ as a Timestamp, which differs outside UTC, nanoseconds"
             + " as a Long, and texts without their length and collation. To get the types, read"
             + " with schema(...) or column_types. Recording needs SELECT and INSERT on that table")
-        .formatted(columns.isEmpty() ? "the columns" : "columns " + columns, table, TABLE);
+        .formatted(
+            columns.isEmpty() ? "the columns" : "columns " + columns, StandIns.shown(table), TABLE);
   }
 
   private static void change(ServerTables server, String otherwise, Change change) {
@@ -483,7 +485,11 @@ public final class RecordedTypes {
       });
     } catch (SfException e) {
       WarningLog.warn(
-          LOG, WarningCode.SPARK_TYPE_NOT_RECORDED, "{}. The cause: {}", otherwise, e.getMessage());
+          LOG,
+          WarningCode.SPARK_TYPE_NOT_RECORDED,
+          "{}. The cause: {}",
+          otherwise,
+          StandIns.inServerText(String.valueOf(e.getMessage())));
     }
   }
 }

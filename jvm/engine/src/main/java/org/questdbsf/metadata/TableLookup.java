@@ -35,6 +35,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -476,7 +477,7 @@ final class TableLookup {
         "Cannot read wal_tables() on {}: {}. Rows are sent without waiting for changes of columns"
             + " that the server has yet to apply.",
         host,
-        failure.describe());
+        failure.describeForUser());
     send(listing);
   }
 
@@ -516,10 +517,10 @@ final class TableLookup {
           LOG,
           WarningCode.TABLE_NOT_CHECKED,
           "Table '{}' on {} does not show {}: {}. Grant SELECT on the table.",
-          question.of().name(),
+          StandIns.shown(question.of().name()),
           host,
           risk,
-          failure.describe());
+          failure.describeForUser());
     }
   }
 

@@ -7,6 +7,7 @@ import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.Escaping;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * A refusal by the server, or a sender's terminal error.
@@ -58,7 +59,7 @@ public record SenderError(
       text.append(fromFsn == toFsn ? ", frame " + fromFsn : ", frames " + fromFsn + ".." + toFsn);
     }
     if (table != null) {
-      text.append(", table '").append(table).append('\'');
+      text.append(", table '").append(StandIns.shown(table)).append('\'');
     }
     if (rows > 0) {
       text.append(", ").append(rows).append(rows == 1 ? " row" : " rows");
@@ -68,6 +69,24 @@ public record SenderError(
     }
     text.append(", policy ").append(policy).append(": ").append(message);
     return Escaping.message(text + (deadLetter == null ? "" : " [kept in " + deadLetter + "]"));
+  }
+
+  /** Returns a copy that names another table. */
+  @Internal
+  public SenderError withTable(String other) {
+    return new SenderError(
+        category,
+        policy,
+        status,
+        messageSequence,
+        fromFsn,
+        toFsn,
+        other,
+        rows,
+        message,
+        endpoint,
+        at,
+        deadLetter);
   }
 
   /** Returns a copy with another message. */

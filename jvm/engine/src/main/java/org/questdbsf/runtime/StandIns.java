@@ -2,46 +2,21 @@ package org.questdbsf.runtime;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumSet;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.questdbsf.error.Warning;
-import org.questdbsf.error.WarningCode;
 
 /**
  * The temporary tables that take a write in place of a user's table: staging tables, and those of a
- * repair. A warning must name the user's table, because the other is gone when the user follows the
- * advice. {@link WarningLog} applies that to log lines, and whoever makes an event calls {@link
- * #forUser(Warning)}. The driver and each executor have their own list. Thread-safe.
+ * repair. They are gone when the user follows a message's advice, so a message about a written
+ * table takes its name from {@link #shown}. One that means the temporary table itself, as a table
+ * to drop or resume, does not. The driver and each executor have their own list. Thread-safe.
  */
 public final class StandIns {
   /** A lane can warn after its write has ended, so a staging table stays until it is evicted. */
   private static final int MAX_TABLES = 1024;
 
-  /** These mean a staging table itself, as one to drop or resume, or as the place of kept rows. */
-  private static final Set<WarningCode> OF_STAGING_TABLE =
-      EnumSet.of(
-          WarningCode.TEMPORARY_TABLE_LEFT,
-          WarningCode.OVERWRITE_UNFINISHED,
-          WarningCode.OVERWRITE_RECOVERED,
-          WarningCode.CONCURRENT_WRITE,
-          WarningCode.POSSIBLE_DUPLICATES,
-          WarningCode.WAL_SUSPENDED,
-          WarningCode.WRITE_FAILED,
-          WarningCode.WRITE_STOPPED);
-
-  private record StandIn(String name, String table, boolean isStaging) {
-    /** Leaves longer names alone, and paths, so that they stay valid. */
-    String replaceIn(String text) {
-      return text.contains(name)
-          ? text.replaceAll(
-              "(?<![\\w/])" + Pattern.quote(name) + "(?![\\w/])", Matcher.quoteReplacement(table))
-          : text;
-    }
-  }
+  private record StandIn(String table, boolean isStaging) {}
 
   private static final PerContext<Map<String, StandIn>> TABLES =
       PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(MAX_TABLES)));
@@ -52,13 +27,13 @@ public final class StandIns {
     return TABLES.in(EngineContext.shared());
   }
 
-  /** Adds a table that no warning may name. */
+  /** Adds a table whose rows are as good as those of the user's table. */
   public static void add(String temporary, String table) {
-    tables().put(temporary, new StandIn(temporary, table, /* isStaging= */ false));
+    tables().put(temporary, new StandIn(table, /* isStaging= */ false));
   }
 
   public static void addStaging(String staging, String table) {
-    tables().put(staging, new StandIn(staging, table, /* isStaging= */ true));
+    tables().put(staging, new StandIn(table, /* isStaging= */ true));
   }
 
   public static void remove(String temporary) {
@@ -70,21 +45,35 @@ public final class StandIns {
     return found != null && found.isStaging;
   }
 
-  /** Returns the warning with the names of the user's tables. */
-  public static Warning forUser(Warning warning) {
-    return warning.reworded(text -> forUser(warning.code(), text));
+  /** The user's table for which this one stands, or else the same name. Takes null too. */
+  public static String shown(String table) {
+    StandIn found = tables().get(table);
+    return found == null ? table : shown(found.table); // a repair's table may be staged too
   }
 
-  /** As {@link #forUser(Warning)}, for a part of a message. */
-  public static String forUser(WarningCode code, String text) {
-    List<StandIn> all = new ArrayList<>(tables().values());
-    Collections.reverse(all); // a staging table may stand for an earlier stand-in
-    String shown = text;
-    for (StandIn one : all) {
-      if (!one.isStaging || !OF_STAGING_TABLE.contains(code)) {
-        shown = one.replaceIn(shown);
+  /** As {@link #shown}, for duplicates, which the commit of a staging table removes. */
+  public static String shownUnlessStaging(String table) {
+    return isStaging(table) ? table : shown(table);
+  }
+
+  /**
+   * Translates the names in a server's own words, before a message quotes them. Leaves longer names
+   * alone, and paths, so that they stay valid.
+   */
+  public static String inServerText(String text) {
+    String quoted = text;
+    for (String name : names()) {
+      if (quoted.contains(name)) {
+        quoted =
+            quoted.replaceAll(
+                "(?<![\\w/])" + Pattern.quote(name) + "(?![\\w/])",
+                Matcher.quoteReplacement(shown(name)));
       }
     }
-    return shown;
+    return quoted;
+  }
+
+  private static Iterable<String> names() {
+    return new ArrayList<>(tables().keySet());
   }
 }

@@ -1,6 +1,5 @@
 package org.questdbsf.runtime;
 
-import java.util.stream.Stream;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.slf4j.Logger;
@@ -16,15 +15,9 @@ public final class WarningLog {
   public static void warn(Logger log, WarningCode code, String format, Object... arguments) {
     if (!LogContext.current().ignored().hides(code)) {
       try (var field = MDC.putCloseable(FIELD, code.name())) {
-        log.warn("[" + code + "] " + format, forUser(code, arguments));
+        log.warn("[" + code + "] " + format, arguments);
       }
     }
-  }
-
-  private static Object[] forUser(WarningCode code, Object[] arguments) {
-    return Stream.of(arguments)
-        .map(one -> one instanceof Throwable ? one : StandIns.forUser(code, String.valueOf(one)))
-        .toArray();
   }
 
   public static void warn(Logger log, Warning warning) {

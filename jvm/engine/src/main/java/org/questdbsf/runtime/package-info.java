@@ -8,7 +8,7 @@
  * <p>{@link org.questdbsf.runtime.LogContext} sets the MDC fields of a thread's log lines. {@link
  * org.questdbsf.runtime.WarningLog} logs each warning with its code, unless {@link
  * org.questdbsf.runtime.IgnoredWarnings} hides it. {@link org.questdbsf.runtime.StandIns} keeps
- * temporary tables out of warnings. {@link org.questdbsf.runtime.OwnCommits} remembers when this
+ * temporary tables out of messages. {@link org.questdbsf.runtime.OwnCommits} remembers when this
  * process has changed a table.
  *
  * <p>May depend on: {@code error}, {@code slot.io}. Must not depend on: the types that it holds for

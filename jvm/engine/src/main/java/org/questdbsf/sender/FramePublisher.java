@@ -19,6 +19,7 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.FrameCopy;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Cuts blocks of rows into frames that fit, encodes them, and hands them to the outbox. Starts an
@@ -310,7 +311,7 @@ final class FramePublisher {
         ("%s for table '%s' takes %s bytes with its symbols, most of them in %s; the frame limit is"
                 + " %s %s. Make the value smaller, or raise sf_max_segment_bytes and the server's"
                 + " http.recv.buffer.size")
-            .formatted(label, block.table(), bytes, largest, limit, basis));
+            .formatted(label, StandIns.shown(block.table()), bytes, largest, limit, basis));
   }
 
   /** Encodes a block's rows as frames that carry their own symbols, and clears the block. */

@@ -26,6 +26,7 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.StoredFrame;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Refuses a plain sender's rows before they enter the ring, if their table is known to reject them.
@@ -111,7 +112,9 @@ final class RowValidator {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
       String place = fault.column() == null ? " cannot take the rows: " : row;
-      String message = "table '%s'%s%s".formatted(table, place, FaultText.withCure(table, fault));
+      String message =
+          "table '%s'%s%s"
+              .formatted(StandIns.shown(table), place, FaultText.withCure(table, fault));
       throw new SfException(fault.error().code(), message);
     }
     return state;

@@ -13,6 +13,7 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.Threads;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
@@ -107,7 +108,7 @@ public final class ErrorInbox implements ErrorReceiver {
               + " {} duplicates. If the rows have their own timestamps, use a table whose"
               + " deduplication keys identify each row. See `questdb-sf manual exactly-once`.",
           sender,
-          table,
+          StandIns.shownUnlessStaging(table),
           rows);
     }
   }

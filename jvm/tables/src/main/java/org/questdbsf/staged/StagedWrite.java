@@ -118,14 +118,6 @@ public final class StagedWrite {
     return request.names().staging();
   }
 
-  /** Rewords an error that names the staging table, so that it names the user's table. */
-  public SfException forUser(SfException error) {
-    if (scope == null || !scope.hasStaging() || !error.detail().contains(stagingName())) {
-      return error;
-    }
-    return error.restated(error.detail().replace(stagingName(), table()));
-  }
-
   /**
    * Finishes what dead writes have left, and checks that this write can be done. Call this before
    * the write reads anything.

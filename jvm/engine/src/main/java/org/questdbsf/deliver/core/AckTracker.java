@@ -20,6 +20,7 @@ import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.replay.ReplayPlan;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
@@ -253,7 +254,7 @@ final class AckTracker {
                 + " may have been dropped, renamed or recreated, and rows discarded; or a frame"
                 + " reached the server's qwp.max.uncommitted.rows. Its unacknowledged frames are"
                 + " sent again through a new connection, which may duplicate rows")
-            .formatted(first, last, table, audit.reason());
+            .formatted(first, last, StandIns.shown(table), audit.reason());
     Frames frames = new Frames(first, last, table, 0);
     SenderError error =
         context.error(

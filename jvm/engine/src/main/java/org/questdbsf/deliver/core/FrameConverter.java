@@ -32,6 +32,7 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.status.TerminalFailure;
 import org.slf4j.Logger;
@@ -212,7 +213,7 @@ final class FrameConverter {
               + " rows, or raise the TTL. {}.",
           context.parts.name(),
           expiry.rows(),
-          expiryTable,
+          StandIns.shown(expiryTable),
           Instant.EPOCH.plus(expiry.keptFrom(), ChronoUnit.MICROS),
           TableDescription.Ttl.COPY_VIEWS_FIRST);
     }
@@ -344,7 +345,7 @@ final class FrameConverter {
     ConvertedFrame converted = replacement.converted;
     return "table '%s' cannot take %s of the rows of frame %s: %s"
         .formatted(
-            replacement.table,
+            StandIns.shown(replacement.table),
             converted.refused().cardinality(),
             replacement.fsn,
             converted.faults().stream()

@@ -18,6 +18,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.ws.ServerReply.Ok;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.slf4j.Logger;
 
@@ -310,7 +311,7 @@ final class HeldOks {
               + " qwp.max.uncommitted.rows may be lower than the rows of a frame; smaller frames"
               + " (frame_rows) avoid this check.",
           wire.link().endpoint(),
-          audit.unprovenTable());
+          StandIns.shown(audit.unprovenTable()));
     }
   }
 }

@@ -22,6 +22,7 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.reject.UnansweredDisconnects;
 import org.questdbsf.replay.ReplayPlan;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.status.TerminalFailure;
 
 /**
@@ -108,7 +109,7 @@ final class RefusalHandler {
     }
     FramePeek peek = context.peek(fsn);
     Frames frames = new Frames(unit.first(), unit.last(), peek.table(), peek.rows());
-    String text = refusal.explain(nack.message());
+    String text = refusal.explain(StandIns.inServerText(nack.message()));
     SenderError error =
         context.error(category, policy, nack.status(), nack.sequence(), frames, text, host);
     if (policy == Policy.HALT) {

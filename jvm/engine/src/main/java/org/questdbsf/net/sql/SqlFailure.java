@@ -7,6 +7,7 @@ import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * A failed SQL request over HTTP. Messages never contain a credential. A server's error is
@@ -172,6 +173,11 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
   public String describe() {
     String text = serverMessage == null ? getMessage() : serverMessage;
     return httpStatus == 0 ? text : "HTTP " + httpStatus + ", " + text;
+  }
+
+  /** As {@link #describe}, for a statement about a written table; see {@link StandIns}. */
+  public String describeForUser() {
+    return StandIns.inServerText(describe());
   }
 
   /** A note for a message about a wait for this failure to pass; empty if its words are known. */

@@ -3,6 +3,7 @@ package org.questdbsf.qwp.encode;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 
 /** Builds column errors that name the location of a value and its fault. */
 final class CellLocation {
@@ -64,6 +65,7 @@ final class CellLocation {
   public String toString() {
     String what = name.isEmpty() ? "designated timestamp" : "column '" + name + "'";
     String row = sourceRow < 0 ? block.rows() + " of the batch" : Long.toString(sourceRow);
-    return "%s (%s) of table '%s', row %s".formatted(what, type, block.table(), row);
+    return "%s (%s) of table '%s', row %s"
+        .formatted(what, type, StandIns.shown(block.table()), row);
   }
 }

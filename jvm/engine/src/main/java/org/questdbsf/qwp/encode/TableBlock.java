@@ -13,6 +13,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Varint;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Buffers the rows of one table by column. To add a row, put values into columns, then call {@link
@@ -222,7 +223,11 @@ public final class TableBlock {
     if (columnCount() >= QwpLimits.MAX_COLUMNS) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "table '" + table + "' would have more than " + QwpLimits.MAX_COLUMNS + " columns");
+          "table '"
+              + StandIns.shown(table)
+              + "' would have more than "
+              + QwpLimits.MAX_COLUMNS
+              + " columns");
     }
   }
 

@@ -249,12 +249,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         options,
         name,
         () -> {
-          try {
-            SfOptions ofSink = staged.sink(info.schema(), given, false).options();
-            new StartCheck(ofSink, info.schema(), false, info.queryId()).rehearse();
-          } catch (SfException e) {
-            throw replacement.write().forUser(e);
-          }
+          SfOptions ofSink = staged.sink(info.schema(), given, false).options();
+          new StartCheck(ofSink, info.schema(), false, info.queryId()).rehearse();
           replacement.commitWithoutRows();
         });
     usesSlots = true;

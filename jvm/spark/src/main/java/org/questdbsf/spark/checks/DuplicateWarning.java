@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
@@ -60,7 +61,7 @@ public record DuplicateWarning(Map<String, Long> rows) {
   /** Names the tables with the most rows. */
   private String tables() {
     if (rows.size() == 1) {
-      return "table '" + rows.keySet().iterator().next() + "'";
+      return "table '" + StandIns.shownUnlessStaging(rows.keySet().iterator().next()) + "'";
     }
     List<Map.Entry<String, Long>> largest =
         rows.entrySet().stream()

@@ -16,6 +16,7 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.json.FieldWatch;
 import org.questdbsf.spark.json.NewKeys;
@@ -143,7 +144,7 @@ public final class MistakeWatch {
         .formatted(
             many.percent(),
             String.join(", ", table.keys()),
-            Sql.identifier(table.name()),
+            Sql.identifier(StandIns.shown(table.name())),
             table.keys().stream().map(Sql::identifier).collect(Collectors.joining(", ")),
             settings.streaming() && !json
                 ? " If no column does, stream to a new table with exactly_once=on in place of"

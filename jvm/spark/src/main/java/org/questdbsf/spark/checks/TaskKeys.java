@@ -68,7 +68,7 @@ final class TaskKeys implements TaskObserver {
   private KeySample.Target target(TaskRows rows) {
     KeySample.Target target = targets.get(rows.lastBinding());
     if (target == null) {
-      String table = settings.forUser(rows.lastBinding().block().table());
+      String table = settings.userTable(rows.lastBinding().block().table());
       target = sample.target(new Collisions.Table(table, List.copyOf(keys(rows))));
       targets.put(rows.lastBinding(), target);
     }

@@ -303,8 +303,7 @@ public final class MessageRows {
   }
 
   private RowFault fault(ErrorCode code, String column, String place, String fault) {
-    String prefix = table == null ? "" : "table '" + table + "', ";
-    return new RowFault(code, table, column, prefix + place + ": " + fault, null);
+    return RowFault.inTable(code, table, column, place + ": " + fault, null, null);
   }
 
   String keysDigest(List<Integer> refused) {

@@ -32,7 +32,6 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
-import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
@@ -218,8 +217,7 @@ public final class QueryRegistry implements AutoCloseable {
   /** Warns in the log and as an event. */
   public void warn(WriteRun run, Warning warning) {
     if (!run.options().ignoredWarnings().hides(warning.code())) {
-      Warning shown = StandIns.forUser(warning);
-      loop.await(state -> state.warn(run.queryId(), shown));
+      loop.await(state -> state.warn(run.queryId(), warning));
     }
   }
 
@@ -238,7 +236,7 @@ public final class QueryRegistry implements AutoCloseable {
 
   /** Passes on warnings about a query's table without waiting. */
   Consumer<Warning> laterWarningsOf(String queryId) {
-    return warning -> loop.post(state -> state.warn(queryId, StandIns.forUser(warning)));
+    return warning -> loop.post(state -> state.warn(queryId, warning));
   }
 
   /** As {@link #warn}, for a write that is not registered. Passes on each warning once. */
@@ -246,8 +244,7 @@ public final class QueryRegistry implements AutoCloseable {
     Set<Warning> given = ConcurrentHashMap.newKeySet();
     return warning -> {
       if (given.add(warning)) {
-        Warning shown = StandIns.forUser(warning);
-        loop.await(state -> state.warn(writeId, shown));
+        loop.await(state -> state.warn(writeId, warning));
       }
     };
   }

@@ -278,7 +278,7 @@ public final class WriteRun {
     return enclosing == null
         || EngineContext.shared()
             .warnOnce()
-            .isFirst(WriteRun.class, List.of(shownAs(), options().target(), warning));
+            .isFirst(WriteRun.class, List.of(shownAs(), options().actualTarget(), warning));
   }
 
   public boolean hasBegun() {
@@ -416,7 +416,11 @@ public final class WriteRun {
 
   /** The sink's description in the query's progress. */
   public static String describe(SfOptions options) {
-    return "questdb-sf[" + options.target() + ", commit_on=" + options.commitOn().text() + "]";
+    return "questdb-sf["
+        + options.actualTarget()
+        + ", commit_on="
+        + options.commitOn().text()
+        + "]";
   }
 
   public LaneSettings settings() {

@@ -3,6 +3,7 @@ package org.questdbsf.spark.options;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.runtime.StandIns;
 
 /**
  * Advice that several messages share. Each text names every step that the write's options make
@@ -57,13 +58,13 @@ public final class Cures {
                 + " columns:"
                 + " df.write.format(\"questdb-sf\").mode(\"overwrite\")%s.option(\"partitionOverwriteMode\","
                 + " \"static\").save(\"%s\")")
-        .formatted(stated, table);
+        .formatted(stated, StandIns.shown(table));
   }
 
   /** The statement that gives an existing table keys, and where to run it. */
   public static String enableKeys(String table, String keysAsSql) {
     return "%s, run: ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(%s)"
-        .formatted(IN_QUESTDB, Sql.identifier(table), keysAsSql);
+        .formatted(IN_QUESTDB, Sql.identifier(StandIns.shown(table)), keysAsSql);
   }
 
   /** How a table gets a key. The option {@code dedup_keys} alone changes no existing table. */

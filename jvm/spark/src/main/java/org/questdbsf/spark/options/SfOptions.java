@@ -32,6 +32,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.IgnoredWarnings;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.slf4j.Logger;
@@ -545,9 +546,16 @@ public final class SfOptions implements Serializable {
         .orElseGet(() -> "tables named by column '" + get(SfOption.TABLE_COLUMN) + "'");
   }
 
+  /**
+   * As {@link #target()}, but names a temporary table as itself, for a record of what was written.
+   */
+  public String actualTarget() {
+    return text(SfOption.TABLE).map(table -> "table '" + table + "'").orElseGet(this::target);
+  }
+
   /** The {@link #target()} of a write to one table. */
   public static String target(String table) {
-    return "table '" + table + "'";
+    return "table '" + StandIns.shown(table) + "'";
   }
 
   /** The options that were set, with secrets masked. */

@@ -8,7 +8,6 @@ import org.questdbsf.Internal;
 import org.questdbsf.Stable;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.StandIns;
 
 /**
  * An event for handlers on the driver.
@@ -99,15 +98,7 @@ public record SfEvent(
   public static SfEvent ofWarning(Instant at, String queryId, WarningCode code, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(
-        Kind.WARNING,
-        at,
-        queryId,
-        here.id(),
-        here.host(),
-        StandIns.forUser(code, message),
-        null,
-        null,
-        code.name());
+        Kind.WARNING, at, queryId, here.id(), here.host(), message, null, null, code.name());
   }
 
   /** Creates a DEAD_LETTER event from this executor. */

@@ -355,7 +355,7 @@ public final class BatchJob {
   private WriteSummary summary() {
     QuerySnapshot write = run.snapshot();
     return new WriteSummary(
-        run.options().target(),
+        run.options().actualTarget(),
         streamId,
         batch,
         write.get(SfMetric.ROWS_WRITTEN),

@@ -50,26 +50,26 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
     } catch (InterruptedException e) {
       staging.close();
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
-    } catch (SfException cause) {
+    } catch (SfException e) {
       staging.close();
-      SfException shown = staging.forUser(cause);
-      check.refusedLogin(shown).ifPresent(login -> QueryRegistry.shared().refused(login, shown));
+
+      check.refusedLogin(e).ifPresent(login -> QueryRegistry.shared().refused(login, e));
       if (unregistered) {
-        showInUi(shown, cause, isStream);
+        showInUi(e, isStream);
       }
-      throw shown;
+      throw e;
     }
   }
 
-  private void showInUi(SfException shown, SfException cause, boolean isStream) {
+  private void showInUi(SfException e, boolean isStream) {
     QueryRegistry registry = QueryRegistry.shared();
     registry.endedWithoutTasks(
         request.queryId(),
         isStream,
         staging.optionsForUser(),
         request.isStaged() && !isStream
-            ? WriteFailure.ofStaged(shown.getMessage(), cause, TargetState.UNCHANGED)
-            : WriteFailure.of(shown.getMessage()));
+            ? WriteFailure.ofStaged(e.getMessage(), e, TargetState.UNCHANGED)
+            : WriteFailure.of(e.getMessage()));
     QuestDbTab.show(request.context(), registry);
   }
 }

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.monitor.QueryRegistry;
@@ -109,11 +108,6 @@ final class WriteStaging {
   StructType schemaToFillIds() {
     boolean fillsIds = request.overwrites() && NullIds.isAmong(staged.keys());
     return fillsIds ? fallback.written() : null;
-  }
-
-  /** Rewords an error to name the user's table instead of the staging table. */
-  SfException forUser(SfException e) {
-    return staged == null ? e : staged.write().forUser(e);
   }
 
   /** The write's options, with the user's table instead of the staging table. */

@@ -67,6 +67,7 @@ public final class RowDeadLetters {
   private final StructType schema;
   private final TaskRef task;
   private final SfOptions options;
+  private final LaneSettings settings;
   private final ZoneId sessionZone;
   private final Clock clock;
   private final LetterLimit limit;
@@ -100,6 +101,7 @@ public final class RowDeadLetters {
     this.task = task;
     this.sourcePartition = task.partition();
     this.options = settings.options();
+    this.settings = settings;
     this.limit = LetterLimit.of(settings, task);
   }
 
@@ -205,7 +207,10 @@ public final class RowDeadLetters {
       InternalRow row, long rowNumber, MessageLetters.Part part, SfException reason) {
     RowFault fault = reason instanceof RowFault known ? known : null;
     ObjectNode line = Json.object().put("at", clock.now().toString());
-    String table = fault == null ? options.text(SfOption.TABLE).orElse(null) : fault.table();
+    String table =
+        fault == null
+            ? options.text(SfOption.TABLE).orElse(null)
+            : settings.userTable(fault.table());
     line.put("table", table);
     line.put("column", fault == null ? null : fault.column());
     line.put("code", reason.code().name()).put("reason", reason.detail());
@@ -323,17 +328,5 @@ public final class RowDeadLetters {
       }
       file = null;
     }
-  }
-
-  /**
-   * Rewords an error to name the user's table instead of the temporary staging table that some
-   * writes go through. A {@link RowFault} stays one, with its column.
-   */
-  public static SfException forUser(LaneSettings settings, SfException e) {
-    if (settings.staged() == null || !(e instanceof RowFault fault)) {
-      return settings.forUser(e);
-    }
-    String table = settings.forUser(fault.table());
-    return fault.reworded(table, settings.forUser(e.detail()));
   }
 }

@@ -39,16 +39,11 @@ public final class DeadLetterPolicy implements RowErrorPolicy {
   @Override
   public void reject(InternalRow row, @Nullable MessageLetters.Part part, RowFault fault) {
     onLetter.accept(row);
-    letters.add(
-        row,
-        position.numberInSource(),
-        position.notedSource(),
-        part,
-        RowDeadLetters.forUser(task.settings(), fault));
+    letters.add(row, position.numberInSource(), position.notedSource(), part, fault);
     if (firstLetter == null) {
       firstLetter =
           "%s goes to dead_letter_dir when its batch ends: %s"
-              .formatted(position.describe(), task.settings().forUser(fault).getMessage());
+              .formatted(position.describe(), fault.getMessage());
     }
   }
 

@@ -84,7 +84,7 @@ final class ParsedRows {
       byte[] message = messages.unlessTombstone(row);
       count = message == null ? 0 : messages.parse(row, message);
     } catch (RowFault fault) {
-      return new Object[] {refused(row, reason(fault))};
+      return new Object[] {refused(row, fault.reason())};
     }
     Object[] rows = new Object[count];
     int good = 0;
@@ -95,7 +95,7 @@ final class ParsedRows {
         good++;
       } catch (RowFault fault) {
         if (first == null) {
-          first = (messages.splits() ? "position " + position + ", " : "") + reason(fault);
+          first = (messages.splits() ? "position " + position + ", " : "") + fault.reason();
         }
       }
     }
@@ -124,11 +124,5 @@ final class ParsedRows {
     values[width - 2] = UTF8String.fromString(reason);
     values[width - 1] = row.get(column.ordinal(), column.column().dataType());
     return new GenericInternalRow(values);
-  }
-
-  /** The sink's words without the table, to which this step writes nothing. */
-  private static String reason(RowFault fault) {
-    String table = "table '" + fault.table() + "', ";
-    return fault.detail().substring(fault.detail().startsWith(table) ? table.length() : 0);
   }
 }

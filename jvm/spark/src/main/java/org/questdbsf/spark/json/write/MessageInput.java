@@ -130,7 +130,7 @@ public final class MessageInput implements RowInput {
       return fault;
     }
     String text = "position %s of the message, %s".formatted(index, fault.detail());
-    return fault.reworded(fault.table(), text);
+    return fault.reworded(text);
   }
 
   @Override

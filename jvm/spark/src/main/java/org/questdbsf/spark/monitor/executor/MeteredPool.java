@@ -100,18 +100,17 @@ public final class MeteredPool {
     this.opener = new LaneOpener(shared, creatorSettings, config, log, budget, services);
     int maxLanes = TaskSlots.lanes(creatorSettings.options());
     this.lanes = new LanePool(shared, opener, history, log, maxLanes);
-    this.health = new PoolHealth(clock, creatorSettings, lanes, opener, log);
+    this.health = new PoolHealth(clock, lanes, opener, log);
   }
 
   private void reportError(SenderError error, String slot, RowRange rows) {
-    // forUser() replaces the name of a temporary staging table with that of the user's table.
-    events.add(
-        SfEvent.of(SfErrorEvent.of(creatorSettings.forUser(error), slot, rows, lastRun.queryId())));
+    SenderError shown = error.withTable(creatorSettings.userTable(error.table()));
+    events.add(SfEvent.of(SfErrorEvent.of(shown, slot, rows, lastRun.queryId())));
     sendReport.accept(this);
   }
 
   private void reportSuspension(String text) {
-    reportSoon(SfEvent.ofTable(clock.now(), lastRun.queryId(), creatorSettings.forUser(text)));
+    reportSoon(SfEvent.ofTable(clock.now(), lastRun.queryId(), text));
   }
 
   private void warn(Warning warning) {

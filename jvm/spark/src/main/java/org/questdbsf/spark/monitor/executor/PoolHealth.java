@@ -8,7 +8,6 @@ import org.questdbsf.spark.write.lane.Lane;
 import org.questdbsf.spark.write.lane.LaneLog;
 import org.questdbsf.spark.write.lane.LaneOpener;
 import org.questdbsf.spark.write.lane.LanePool;
-import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.status.SenderState;
 
 /**
@@ -22,15 +21,15 @@ final class PoolHealth {
   private static final long FIRST_ATTEMPT_TIMEOUT_SECONDS = 5;
 
   private final Clock clock;
-  private final LaneSettings settings;
+
   private final LanePool lanes;
   private final LaneOpener opener;
 
   private final LaneLog log;
 
-  PoolHealth(Clock clock, LaneSettings settings, LanePool lanes, LaneOpener opener, LaneLog log) {
+  PoolHealth(Clock clock, LanePool lanes, LaneOpener opener, LaneLog log) {
     this.clock = clock;
-    this.settings = settings;
+
     this.lanes = lanes;
     this.opener = opener;
     this.log = log;
@@ -44,8 +43,7 @@ final class PoolHealth {
     for (Lane lane : reporting) {
       SenderState state = lane.sender().state();
       if (!isJustOpened(state)) {
-        // forUser() replaces the name of a temporary staging table with that of the user's table.
-        String cause = settings.forUser(state.cause());
+        String cause = state.cause();
         boolean halts = state.kind() == SenderState.Kind.FAILED && log.isOnDisk();
         states.add(Health.of(state, halts ? Health.halted(lane.slot(), cause) : cause));
       }

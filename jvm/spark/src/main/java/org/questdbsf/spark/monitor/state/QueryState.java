@@ -460,16 +460,16 @@ public final class QueryState {
   /** The names of the tables, or of the columns that name them, for display and comparison. */
   String target() {
     if (destinations.size() <= 1) {
-      return spec.options().target();
+      return spec.options().actualTarget();
     }
-    return joinOverWrites(write -> Stream.of(write.options().target()), ", ");
+    return joinOverWrites(write -> Stream.of(write.options().actualTarget()), ", ");
   }
 
   /** Names a destination in a message, if the query has several. */
   String tableSuffix(Destination destination) {
     return destinations.size() == 1
         ? ""
-        : " for " + destination.newestWrite.spec.options().target();
+        : " for " + destination.newestWrite.spec.options().actualTarget();
   }
 
   /** Lists a property of all destinations, for display. */

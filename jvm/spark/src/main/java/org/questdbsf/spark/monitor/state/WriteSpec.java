@@ -77,7 +77,7 @@ public record WriteSpec(
 
   /** A key for the table (address and name), whatever the write's other options. */
   List<String> tableKey() {
-    return List.of(options.text(SfOption.ADDR).orElse(""), Names.fold(options.target()));
+    return List.of(options.text(SfOption.ADDR).orElse(""), Names.fold(options.actualTarget()));
   }
 
   /** This write as a query of its own, under its own id instead of its stream's. */

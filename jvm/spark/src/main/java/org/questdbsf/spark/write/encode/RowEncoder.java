@@ -287,9 +287,9 @@ public final class RowEncoder {
     ColumnPlan column = at < ordinals.length ? plan.columns().get(at) : plan.designated();
     String table = to.block.table();
     String name = column.name();
-    String message = "table '" + table + "', column '" + name + "': " + e.fault();
+    String message = "column '" + name + "': " + e.fault();
     if (at == ordinals.length && plan.hasConstantTime()) {
-      return new RowFault(e.code(), table, name, message, e);
+      return RowFault.inTable(e.code(), table, name, message, e, null);
     }
     Object value = valueOf(row, column);
     boolean advises = e instanceof TooWide || value instanceof BigDecimal;
@@ -303,7 +303,7 @@ public final class RowEncoder {
         value != null || row.isNullAt(column.ordinal())
             ? new RowFault.Cell(column, role, value, e, widening)
             : null;
-    return new RowFault(e.code(), table, name, message + widening, e, cell);
+    return RowFault.inTable(e.code(), table, name, message + widening, e, cell);
   }
 
   /** A copy of a text or a number with a fraction, since Spark reuses the row. Otherwise null. */

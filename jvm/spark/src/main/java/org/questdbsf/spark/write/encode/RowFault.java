@@ -4,7 +4,9 @@ import java.io.Serializable;
 import org.questdbsf.admission.TooOld;
 import org.questdbsf.convert.ColumnRole;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.write.plan.RowPlan.ColumnPlan;
 
 /**
@@ -16,6 +18,7 @@ public final class RowFault extends SfException {
 
   private final String table;
   private final String column;
+  private final String reason;
   private final boolean tooOld;
   private final Cell cell;
 
@@ -37,40 +40,60 @@ public final class RowFault extends SfException {
    * @param message the text, including table and column
    */
   public RowFault(ErrorCode code, String table, String column, String message, SfException cause) {
-    this(code, table, column, message, cause, null);
+    this(code, table, column, "", message, cause, null);
   }
 
-  RowFault(
-      ErrorCode code, String table, String column, String message, SfException cause, Cell cell) {
-    super(code, message, cause);
+  /** Creates an error whose message begins with its table, unless that is null. */
+  public static RowFault inTable(
+      ErrorCode code, String table, String column, String reason, SfException cause, Cell cell) {
+    String place = table == null ? "" : "table '" + StandIns.shown(table) + "', ";
+    return new RowFault(code, table, column, place, reason, cause, cell);
+  }
+
+  private RowFault(
+      ErrorCode code,
+      String table,
+      String column,
+      String place,
+      String reason,
+      SfException cause,
+      Cell cell) {
+    super(code, place + reason, cause);
+    this.reason = reason;
     this.cell = cell;
     this.table = table;
     this.column = column;
     this.tooOld = cause instanceof TooOld;
   }
 
-  private RowFault(RowFault original, String table, String message) {
+  private RowFault(RowFault original, String message) {
     super(original.code(), message);
-    this.table = table;
+    this.table = original.table;
+    this.reason = message;
     this.column = original.column;
     this.tooOld = original.tooOld;
     this.cell = original.cell;
   }
 
   /** The same fault in other words. It has no cause, because a cause would show the old words. */
-  public RowFault reworded(String shownTable, String message) {
-    return new RowFault(this, shownTable, message);
+  public RowFault reworded(String message) {
+    return new RowFault(this, message);
   }
 
   /** The same fault, marked as that of a message without its designated timestamp. */
   public RowFault ofMissingTime() {
     Cell missing = new Cell(null, ColumnRole.DESIGNATED, null, this, "");
-    return new RowFault(code(), table, column, detail(), null, missing);
+    return inTable(code(), table, column, reason, null, missing);
   }
 
   /** Whether the row is older than its table's TTL allows. */
   public boolean isTooOld() {
     return tooOld;
+  }
+
+  /** The message without its table. */
+  public String reason() {
+    return Escaping.message(reason);
   }
 
   /** The row's target table. */

@@ -265,7 +265,7 @@ public final class LaneOpener {
     // The send loop inherits this log context. Batch writes share lanes, so their context has no
     // query id.
     String query = settings.streaming() ? settings.queryId() : null;
-    LogContext context = LogContext.ofQuery(query, settings.forUser(settings.plan().table()));
+    LogContext context = LogContext.ofQuery(query, settings.userTable(settings.plan().table()));
     try (var scope = context.ignoring(settings.options().ignoredWarnings()).open()) {
       return openLane();
     }

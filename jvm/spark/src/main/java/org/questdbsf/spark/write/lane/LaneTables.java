@@ -20,6 +20,7 @@ import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.write.encode.DesignatedRange;
@@ -268,7 +269,8 @@ public final class LaneTables {
     if (!problems.isEmpty()) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
+          "table '%s' is incompatible: %s."
+              .formatted(StandIns.shown(table), String.join("; ", problems)));
     }
     rules.checkTable(freshState);
     return freshState;
@@ -419,7 +421,7 @@ public final class LaneTables {
       check.endWait();
     } else {
       check.awaited(
-          "the write cannot be committed: " + failure.describe() + failure.doubt(),
+          "the write cannot be committed: " + failure.describeForUser() + failure.doubt(),
           failure.causeKind());
     }
   }

@@ -7,6 +7,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FrameCopy;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.report.FrameRows;
@@ -33,6 +34,7 @@ public final class StagingWriter {
   /** Sends a frame to its staging table through the lane, with a number for each row. */
   public void publish(Lane lane, HeldFrame held) throws InterruptedException {
     String staging = StagedRows.name(prefix, held.table());
+    StandIns.addStaging(staging, held.table());
     lane.tables().declareStaging(held.rows().table(), staging, settings);
     StoredFrame frame = held.open();
     long before = rowsByTable.merge(held.table(), (long) frame.rows(), Long::sum) - frame.rows();
@@ -56,8 +58,7 @@ public final class StagingWriter {
     return (slot, fsn, frame, error) -> {
       String table = frameRows.find(fsn).map(RowRange::table).orElse(null);
       boolean isStaged = table != null && error.table() != null && Names.isOfAppends(error.table());
-      return (isStaged ? LaneSettings.ofStaging(sink, error.table(), table) : sink)
-          .store(slot, fsn, frame, error);
+      return (isStaged ? LaneSettings.ofStaging(sink, table) : sink).store(slot, fsn, frame, error);
     };
   }
 }

@@ -16,6 +16,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
@@ -199,7 +200,7 @@ final class TableLookups {
           return;
         } catch (SqlFailure e) {
           if (e.isPermanent()) {
-            throw values.unknown(e.describe());
+            throw values.unknown(e.describeForUser());
           }
           tellSendLoopOfWait(block.table(), e);
           pauseOrGiveUp(block.table(), budgetMillis, wait, e);
@@ -229,10 +230,11 @@ final class TableLookups {
 
   /** The send loop keeps this reason until {@code check.endWait()}. */
   private void tellSendLoopOfWait(String table, SqlFailure failure) {
-    String cause = failure.describe();
+    String cause = failure.describeForUser();
     String hint = failure.doubt();
     check.awaited(
-        "table '%s' cannot be looked up: %s%s".formatted(table, cause, hint), failure.causeKind());
+        "table '%s' cannot be looked up: %s%s".formatted(StandIns.shown(table), cause, hint),
+        failure.causeKind());
   }
 
   /**
@@ -250,7 +252,7 @@ final class TableLookups {
       throw new SfException(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
           "table '%s' could not be looked up for %s ms (reconnect_max_duration_millis): %s."
-              .formatted(table, budgetMillis, failure.describe()));
+              .formatted(StandIns.shown(table), budgetMillis, failure.describeForUser()));
     }
   }
 }

@@ -18,6 +18,7 @@ import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.RowRange;
@@ -594,7 +595,7 @@ public final class TaskRows {
   private String describe(RowRange rows) {
     String writer = rows.task().equals(task) ? "this task" : "an earlier " + rows.task();
     return " The frame holds rows %s to %s of %s, table '%s'."
-        .formatted(rows.fromRow(), rows.toRow(), writer, rows.table());
+        .formatted(rows.fromRow(), rows.toRow(), writer, StandIns.shown(rows.table()));
   }
 
   /** Whether the server is known to have acknowledged any of this task's frames. */

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.admission.RetentionFloor;
@@ -22,7 +21,6 @@ import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
@@ -261,61 +259,28 @@ public record LaneSettings(
         RowGuards.NONE);
   }
 
-  /** Puts the user's table in place of a staging table in a name or a message. */
-  public String forUser(String text) {
-    return staged != null && text != null
-        ? text.replace(plan.table(), options.get(SfOption.TABLE))
-        : text;
+  /** The user's table, where a staged write has its staging table. Takes null too. */
+  public String userTable(String written) {
+    return staged != null && plan.table().equals(written) ? options.get(SfOption.TABLE) : written;
   }
 
-  /** As {@link #forUser(String)}, for an error. */
-  public SfException forUser(SfException error) {
-    if (staged == null) {
-      return error;
-    }
-    SfException renamed = new SfException(error.code(), forUser(error.detail())).withFactsOf(error);
-    renamed.setStackTrace(error.getStackTrace());
-    return renamed;
-  }
-
-  /** As {@link #forUser(String)}, for a refusal. */
-  public SenderError forUser(SenderError error) {
-    return renamed(error, this::forUser);
-  }
-
-  private static SenderError renamed(SenderError error, UnaryOperator<String> names) {
-    return new SenderError(
-        error.category(),
-        error.policy(),
-        error.status(),
-        error.messageSequence(),
-        error.fromFsn(),
-        error.toFsn(),
-        names.apply(error.table()),
-        error.rows(),
-        names.apply(error.message()),
-        error.endpoint(),
-        error.at(),
-        error.deadLetter());
-  }
-
-  /** As {@link #forUser(String)}, for dead letters, which outlive the staging table. */
+  /** Saves dead letters under the user's table, because they outlive a staging table. */
   public DeadLetterSink forUser(DeadLetterSink sink) {
     if (staged == null) {
       return sink;
     }
-    return ofStaging(sink, plan.table(), forUser(plan.table()));
+    return ofStaging(sink, userTable(plan.table()));
   }
 
   /** Saves the frames of a staging table as frames of the user's table. */
-  public static DeadLetterSink ofStaging(DeadLetterSink sink, String staging, String table) {
+  public static DeadLetterSink ofStaging(DeadLetterSink sink, String table) {
     return (slot, fsn, frame, error) -> {
       byte[] renamed = FramePeek.at(frame, 0, frame.length).withTable(table);
       return sink.store(
           slot,
           fsn,
           FramePeek.at(renamed, 0, renamed.length).withoutColumn(Numbering.COLUMN),
-          renamed(error, text -> text == null ? null : text.replace(staging, table)));
+          error.table() == null ? error : error.withTable(table));
     };
   }
 

@@ -15,6 +15,7 @@ import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -128,7 +129,10 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
             new SfException(
                     ErrorCode.CONFIG_MISSING,
                     "table '%s': %s. %s"
-                        .formatted(table.name(), problem, zones.fix(column.name(), isDate)))
+                        .formatted(
+                            StandIns.shown(table.name()),
+                            problem,
+                            zones.fix(column.name(), isDate)))
                 .with(LocalZones.inUtc(column.name(), isDate)));
       }
     }
@@ -141,7 +145,11 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
       throw OptionRules.conflict(
           ("ntz_zone=%s, but column '%s' of table '%s' keeps its wall-clock times in %s, so reads"
                   + " would shift the new values. Remove ntz_zone.")
-              .formatted(options.get(SfOption.NTZ_ZONE), column, table.name(), type.zone()));
+              .formatted(
+                  options.get(SfOption.NTZ_ZONE),
+                  column,
+                  StandIns.shown(table.name()),
+                  type.zone()));
     }
   }
 

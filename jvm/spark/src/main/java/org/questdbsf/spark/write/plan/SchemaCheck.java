@@ -19,6 +19,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
@@ -63,7 +64,7 @@ public final class SchemaCheck {
     if (mismatch.isPresent()) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          "table '%s' is incompatible: %s.".formatted(live.name(), mismatch.get()));
+          "table '%s' is incompatible: %s.".formatted(StandIns.shown(live.name()), mismatch.get()));
     }
     return plan.withTimesOf(live).withTextColumnsOf(live);
   }

@@ -18,6 +18,7 @@ import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.RowPlan.ColumnPlan;
@@ -196,7 +197,7 @@ final class TypeChoice {
   }
 
   private String ofTable(StructField field) {
-    return "column '" + field.name() + "' of table '" + facts.name() + "'";
+    return "column '" + field.name() + "' of table '" + StandIns.shown(facts.name()) + "'";
   }
 
   private Optional<ColumnType> byDefault(StructField field, SparkType kind) {

@@ -11,6 +11,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.RowPlan.ColumnPlan;
@@ -87,7 +88,7 @@ public final class ZeroFills {
                 .formatted(
                     column,
                     type.name(),
-                    table,
+                    StandIns.shown(table),
                     isBoolean ? "false" : "0",
                     howToDeclare,
                     isBoolean ? "STRING" : "INT",

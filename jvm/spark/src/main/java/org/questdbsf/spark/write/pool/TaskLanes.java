@@ -39,7 +39,7 @@ public final class TaskLanes {
     this.pools = pools;
     this.settings = settings;
     if (settings.staged() != null) {
-      StandIns.addStaging(settings.plan().table(), settings.forUser(settings.plan().table()));
+      StandIns.addStaging(settings.plan().table(), settings.userTable(settings.plan().table()));
     }
     this.pool = pools.getOrCreatePool(settings);
   }

@@ -15,6 +15,7 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -122,7 +123,8 @@ public record PartitionColumns(SfOptions options, StructType rows) {
         throw new SfException(
             ErrorCode.TABLE_MISMATCH,
             "table '%s' is partitioned by %s, but this write names %s. Name the table's partition columns, or write to a new table."
-                .formatted(table.name(), recorded.namesIn(table), named.namesIn(table)));
+                .formatted(
+                    StandIns.shown(table.name()), recorded.namesIn(table), named.namesIn(table)));
       }
     } else if (isFresh) {
       RecordedPartitioning.record(server, table, named);
@@ -131,7 +133,7 @@ public record PartitionColumns(SfOptions options, StructType rows) {
           ErrorCode.TABLE_MISMATCH,
           "Cannot overwrite table '%s' dynamically by %s: the table has not recorded that partitioning. %s"
               .formatted(
-                  table.name(),
+                  StandIns.shown(table.name()),
                   named.namesIn(table),
                   Cures.keepOtherPartitions(String.join(", ", named.columns()))));
     }

@@ -17,6 +17,7 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.RowPlan;
@@ -79,7 +80,8 @@ final class SchemaOverwrite {
           ("overwriteSchema would %s, but this overwrite keeps table '%s' and can only add columns."
                   + " Use saveAsTable with the catalog, which replaces the table, or remove the"
                   + " option to keep its columns.")
-              .formatted(Escaping.excerpt(String.join(", ", changes)), table.name()));
+              .formatted(
+                  Escaping.excerpt(String.join(", ", changes)), StandIns.shown(table.name())));
     }
   }
 

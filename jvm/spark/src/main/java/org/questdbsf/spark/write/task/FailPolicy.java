@@ -3,7 +3,6 @@ package org.questdbsf.spark.write.task;
 import java.util.function.Function;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
-import org.questdbsf.error.SfException;
 import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.TaskRef;
@@ -19,13 +18,13 @@ public record FailPolicy(
   @Override
   public void reject(InternalRow row, @Nullable MessageLetters.Part part, RowFault fault) {
     LaneSettings settings = task.settings();
-    SfException e = settings.forUser(fault);
+
     TaskRef ref = task.ref();
     TaskRef origin = new TaskRef(ref.queryId(), ref.batch(), position.source(), ref.attempt());
-    String table = settings.forUser(settings.plan().table());
-    lanes.reportError(SfErrorEvent.of(e, origin, table, position.numberInSource()));
-    String explained = settings.forUser(advice.apply(fault));
-    throw TaskErrors.brief(e.code(), position.describe() + " cannot be written: " + explained);
+    String table = settings.userTable(settings.plan().table());
+    lanes.reportError(SfErrorEvent.of(fault, origin, table, position.numberInSource()));
+    String explained = advice.apply(fault);
+    throw TaskErrors.brief(fault.code(), position.describe() + " cannot be written: " + explained);
   }
 
   @Override

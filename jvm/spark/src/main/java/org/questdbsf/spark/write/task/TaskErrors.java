@@ -24,13 +24,12 @@ public final class TaskErrors {
    *
    * @param rows null if the task has no lane
    */
-  static SfException withContext(
-      SfException error, LaneSettings settings, @Nullable TaskRows rows) {
-    SfException e = settings.forUser(error);
+  static SfException withContext(SfException e, LaneSettings settings, @Nullable TaskRows rows) {
+
     if (rows == null) {
       return e;
     }
-    String where = settings.forUser(rows.failedRows()) + rows.lane().failedSlotHint();
+    String where = rows.failedRows() + rows.lane().failedSlotHint();
     if (!settings.streaming() && settings.staged() == null && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
     }

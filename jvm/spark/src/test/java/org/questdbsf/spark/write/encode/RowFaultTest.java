@@ -16,7 +16,7 @@ class RowFaultTest {
 
   @Test
   void aRewordedFaultIsStillOfAnOldRow() {
-    assertTrue(faultOf(new TooOld("old")).reworded("u", "other words").isTooOld());
+    assertTrue(faultOf(new TooOld("old")).reworded("other words").isTooOld());
   }
 
   @Test
