@@ -266,7 +266,9 @@ class _Run:
             now = counters(query)
             return now.frames_sent > now.frames_acked and self._received(table) in (None, written)
 
-        self._await("unacknowledged rows", lambda: all(map(sent, self._queries, self._tables)))
+        # Another server's pause may lose the marker that a default write sends before its rows.
+        senders = self._queries if isinstance(server, LocalServer) else self._queries[:1]
+        self._await("unacknowledged rows", lambda: all(map(sent, senders, self._tables)))
         if isinstance(server, LocalServer):
             # A kill inside a commit can leave an outcome that only the user can decide.
             marker = f"SELECT attempt FROM questdb_sf_commits WHERE batch_id = {_KILL_AT}"
