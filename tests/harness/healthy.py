@@ -27,7 +27,7 @@ _INFO = re.compile(r"\S+ INFO ")
 _TROUBLE = re.compile(
     r"\b(?:WARN|WARNING|ERROR) (?:\{.*?\} )?(?:org\.questdbsf|questdb_sf)|Lost task"
 )
-_SLOW_STEP = re.compile(r"org\.questdbsf\S*\.(?:StepLog|NoProgressLog)\b")
+SLOW_STEP = re.compile(r"org\.questdbsf\S*\.(?:StepLog|NoProgressLog)\b")
 """These loggers report each wait of ten seconds, so their lines depend on the machine's speed."""
 _LOG_SETTINGS = """
 rootLogger.level = warn
@@ -56,7 +56,7 @@ def complaints(
     def is_wrong(line: str) -> bool:
         if found := codes(line):
             return not found.issubset(declared)
-        return bool(_TROUBLE.search(line)) and not _SLOW_STEP.search(line)
+        return bool(_TROUBLE.search(line)) and not SLOW_STEP.search(line)
 
     return _without(excused, filter(is_wrong, log.splitlines()))
 

@@ -10,6 +10,7 @@ import pytest
 
 from questdb_sf.spark import execute
 from tests.harness.database import QuestDb
+from tests.harness.healthy import SLOW_STEP
 from tests.harness.releases import Release
 from tests.harness.waiting import eventually
 
@@ -123,7 +124,8 @@ def test_each_view_follows_or_rejects(spark, server, table, spark_log, release):
         is_harmless = statements in HARMLESS or (release and statements in HARMLESS_FROM_10_4)
         assert (needed == {""}) == bool(is_harmless or statements in ONLY_NAMED), statements
         if is_harmless or (needed <= {"", "VIEW_HISTORY_LOST"} and statements not in ONLY_NAMED):
-            assert not re.findall(rf"WARN.*{name}.*", spark_log()), statements
+            warned = re.findall(rf"WARN.*{name}.*", spark_log())
+            assert not [line for line in warned if not SLOW_STEP.search(line)], statements
         for view in views:
             follow_advice(view, views)
             is_given_up = "VIEW_HISTORY_LOST" in needed or (
