@@ -34,6 +34,16 @@ def test_a_small_statement_makes_few_requests(statements, ledger, name):
     assert len(fewest) <= most, "\n".join(fewest)
 
 
+def test_the_recorded_types_of_other_tables_cost_an_insert_no_request(
+    spark, server, table, statements
+):
+    days = spark.sql("SELECT TIMESTAMP '2026-01-05' AS ts, DATE '2026-01-05' AS day")
+    days.write.format("questdb-sf").mode("append").save(table, addr=server.addr, timestamp="ts")
+    server.await_applied("questdb_sf_types")
+    fewest, *_ = statements.insert()
+    assert len(fewest) <= MOST_FOR_SMALL, "\n".join(fewest)
+
+
 def test_a_batch_makes_fewer_requests_than_it_has_tables(statements, ledger):
     statements.write(ledger.create("warm_up"), 1)
     made = statements.batch(ledger.create("many", MOST_FOR_BATCH + 1))

@@ -11,6 +11,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -268,10 +269,7 @@ final class CacheEntry {
     boolean current = record == null || !record.behind && record.failure == null;
     boolean recorded =
         switch (table.kind()) {
-          case TABLE ->
-              besideRecord
-                  ? current && record != null && !(mayHaveNamesake() && hasNamesake())
-                  : !mayHideRecord;
+          case TABLE -> besideRecord ? knowsRecord() : !mayHideRecord;
           case MATERIALIZED_VIEW -> !besideRecord && !mayHideRecord;
           default -> true;
         };
@@ -290,6 +288,21 @@ final class CacheEntry {
             .orElse(Long.MIN_VALUE),
         current && answers.values().stream().noneMatch(Answer::behind),
         null);
+  }
+
+  /** The table's entries in the record, as of the last lookup; empty if that does not show them. */
+  Optional<List<RecordedEntry>> recordOf(TableDescription table) {
+    return is(table) && knowsRecord()
+        ? Optional.of(RecordedEntry.own(table, rows(Detail.RECORD)))
+        : Optional.empty();
+  }
+
+  private boolean knowsRecord() {
+    Answer record = answers.get(Detail.RECORD);
+    return record != null
+        && !record.behind
+        && record.failure == null
+        && !(mayHaveNamesake() && hasNamesake());
   }
 
   /** True also while that is unknown. */

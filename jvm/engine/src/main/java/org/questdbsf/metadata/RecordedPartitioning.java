@@ -34,6 +34,17 @@ public final class RecordedPartitioning {
   }
 
   /**
+   * As {@link #of}, for a table that a read has just looked up. That usually saves all requests.
+   */
+  public static Partitioning asLookedUp(SqlOverHttp sql, Endpoint host, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    Optional<List<RecordedEntry>> known = TableCache.of(sql, host).recordOf(table);
+    return known.isEmpty()
+        ? of(sql, host, table)
+        : among(known.get()).map(RecordedPartitioning::parse).orElse(Partitioning.NONE);
+  }
+
+  /**
    * As {@link #of}, for a write that deletes rows by it.
    *
    * @throws SfException if the record is in doubt, is suspended, or is denied to this user

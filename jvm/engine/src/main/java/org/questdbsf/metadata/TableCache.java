@@ -223,6 +223,13 @@ public final class TableCache {
     }
   }
 
+  /** See {@link CacheEntry#recordOf}. */
+  Optional<List<RecordedEntry>> recordOf(TableDescription table) {
+    synchronized (tables) {
+      return tables.get(Names.fold(table.name())).recordOf(table);
+    }
+  }
+
   /** Takes the rows that one transaction of this process has added to the record. */
   void recordWritten(TableDescription table, List<Row> rows) {
     synchronized (tables) {

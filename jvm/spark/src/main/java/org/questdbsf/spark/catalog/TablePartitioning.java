@@ -28,8 +28,10 @@ final class TablePartitioning {
   private synchronized Partitioning recorded() {
     if (recorded == null) {
       recorded =
-          SinkException.raised(
-              () -> options.server().run((sql, host) -> RecordedPartitioning.of(sql, host, table)));
+          SinkException.raised(() ->
+              options
+                  .server()
+                  .run((sql, host) -> RecordedPartitioning.asLookedUp(sql, host, table)));
     }
     return recorded;
   }
