@@ -42,6 +42,7 @@ public final class MergeRun implements Runnable {
   private final RowChange change;
   private final MergeRejections rejections;
   private final SfOptions options;
+  private final MergeSettings settings;
   private final Runnable refreshOtherNames;
   private RowMerge counts;
 
@@ -54,6 +55,7 @@ public final class MergeRun implements Runnable {
     this.change = change;
     this.rejections = change.rejections();
     this.options = catalog.forWrite(table.name(), Map.of(), false);
+    this.settings = new MergeSettings(options, table);
     this.refreshOtherNames = refreshOtherNames;
     if (read.designated().isEmpty() && !HiddenTime.isConstantIn(table)) {
       throw rejections.of(
@@ -131,7 +133,7 @@ public final class MergeRun implements Runnable {
           return;
         }
         run.prepared().expect(counts);
-        rows.appendTo(new MergeSink(rejections.table(), change.session(), options, read, run));
+        rows.appendTo(new MergeSink(rejections.table(), change.session(), settings, read, run));
       }
     } finally {
       run.close();
@@ -156,22 +158,12 @@ public final class MergeRun implements Runnable {
   @SuppressWarnings("deprecation")
   private RowChange.Columns columns() {
     String time = table.designated().orElseThrow();
-    Map<String, SfOption> nullRules =
-        Map.of(
-            "BOOLEAN", SfOption.NULLS_BOOLEAN,
-            "BYTE", SfOption.NULLS_BYTE,
-            "SHORT", SfOption.NULLS_SHORT);
-    Predicate<StructField> rejectsNull =
-        column -> {
-          SfOption rule = nullRules.get(table.columns().get(column.name()));
-          return column.name().equals(time) || (rule != null && options.is(rule, "error"));
-        };
     List<String> alterable =
         read.alterableColumns().stream().filter(name -> !table.dedupKeys().contains(name)).toList();
     return new RowChange.Columns(
         time,
         Set.copyOf(table.dedupKeys()),
-        namesOf(rejectsNull),
+        namesOf(column -> settings.rejectsNull(column.name())),
         namesOf(column -> column.dataType() instanceof CharType),
         alterable,
         new LocalZones(options, Sessions.zone()));

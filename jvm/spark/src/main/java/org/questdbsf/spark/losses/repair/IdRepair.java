@@ -16,8 +16,6 @@ import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.spark.write.rowid.NullIds;
 
@@ -28,16 +26,15 @@ import org.questdbsf.spark.write.rowid.NullIds;
 final class IdRepair {
   private final RepairIo io;
   private final LostBatches batches;
-  private final SfOptions options;
+  private final RepairSettings settings;
   private final Variation variation;
   private String tableField; // null unless the messages have rows of other tables too
 
-  /** Takes the options of a batch write to the table. */
-  IdRepair(RepairIo io, LostBatches batches, Variation variation, SfOptions options) {
+  /** Takes the settings of a batch write to the table. */
+  IdRepair(RepairIo io, LostBatches batches, Variation variation, RepairSettings settings) {
     this.io = io;
     this.batches = batches;
-    this.options =
-        options.createsTable() ? options.with(SfOption.DEDUP_KEYS, TableSpec.ROW_ID) : options;
+    this.settings = settings.keyedByRowId();
     this.variation = variation;
   }
 
@@ -54,31 +51,28 @@ final class IdRepair {
     Dataset<Row> rows = given.select(functions.col("*"), nullIds());
     checkOrCreateTable(rows);
     TableDescription table =
-        io.describe(options)
+        io.describe(settings)
             .filter(found -> found.dedupKeys().size() == 2 && NullIds.isAmong(found.dedupKeys()))
             .orElseThrow(() ->
                 mismatch(
                     "it lacks the keys of exactly_once=on. Run the stream, whose error says how"
                         + " to add them"));
-    try (Scratch scratch = new Scratch(io, options, table)) {
+    try (Scratch scratch = new Scratch(io, settings, table)) {
       scratch.create();
       if (tableField != null) {
         scratch.addText(tableField);
       }
-      io.write(
-          rows,
-          SaveMode.Overwrite,
-          scratch.options().with(SfOption.PARTITION_OVERWRITE_MODE, "static"));
+      io.write(rows, SaveMode.Overwrite, scratch.settings().replacingAll());
       copyMissing(scratch, table, scratch.columns(given, variation.columns()));
     }
   }
 
   private void checkOrCreateTable(Dataset<Row> rows) {
     if (tableField == null) {
-      io.write(rows.limit(0), SaveMode.Append, options);
+      io.write(rows.limit(0), SaveMode.Append, settings);
       return;
     }
-    FlatSchema flat = new FlatSchema(options, rows.schema());
+    FlatSchema flat = new FlatSchema(settings.options(), rows.schema());
     StructField[] stored =
         Stream.of(flat.schema().fields())
             .filter(field -> !field.name().equalsIgnoreCase(tableField))
@@ -86,7 +80,7 @@ final class IdRepair {
     io.write(
         rows.sparkSession().createDataFrame(List.<Row>of(), new StructType(stored)),
         SaveMode.Append,
-        flat.options().withoutJson());
+        settings.afterParsing(rows.schema()));
   }
 
   private Column nullIds() {
@@ -126,7 +120,7 @@ final class IdRepair {
           ("The surviving rows of %s differ from the given rows%s, and stay as they are. The"
                   + " restored rows have the given values. If the input or the transformations have"
                   + " changed, check the restored rows.")
-              .formatted(options.target(), inColumns(changed)));
+              .formatted(settings.target(), inColumns(changed)));
     }
     if (found.timesToFill() > 0) {
       requireNoGap(scratch);
@@ -135,7 +129,7 @@ final class IdRepair {
   }
 
   private MissingRows.Letters letters(Scratch scratch, String table) {
-    List<String> refused = io.lettersOf(scratch.options()).ids(null);
+    List<String> refused = io.lettersOf(scratch.settings()).ids(null);
     if (refused.isEmpty()) {
       return new MissingRows.Letters(List.of(), refused);
     }
@@ -185,6 +179,6 @@ final class IdRepair {
   private SfException mismatch(String why) {
     return new SfException(
         ErrorCode.TABLE_MISMATCH,
-        "cannot repair %s: %s. The table is unchanged.".formatted(options.target(), why));
+        "cannot repair %s: %s. The table is unchanged.".formatted(settings.target(), why));
   }
 }

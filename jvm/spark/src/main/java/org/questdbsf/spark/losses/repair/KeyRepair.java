@@ -17,7 +17,6 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.FlatSchema;
 
 /**
@@ -28,28 +27,28 @@ final class KeyRepair {
   private final RepairIo io;
   private final Variation variation;
   private final SavedLetters replayed;
-  private final SfOptions options;
+  private final RepairSettings settings;
 
-  /** Takes the options of a batch write to the table. */
-  KeyRepair(RepairIo io, Variation variation, SavedLetters replayed, SfOptions options) {
+  /** Takes the settings of a batch write to the table. */
+  KeyRepair(RepairIo io, Variation variation, SavedLetters replayed, RepairSettings settings) {
     this.replayed = replayed;
     this.io = io;
     this.variation = variation;
-    this.options = options;
+    this.settings = settings;
   }
 
   void run(Dataset<Row> rows) {
-    io.write(rows.limit(0), SaveMode.Append, options); // checks or creates the table
+    io.write(rows.limit(0), SaveMode.Append, settings); // checks or creates the table
     TableDescription table =
-        io.describe(options)
+        io.describe(settings)
             .filter(found -> !found.dedupKeys().isEmpty())
             .orElseThrow(() -> mismatch("it has no keys", LostBatches.REPLACE_THEM));
-    try (Scratch scratch = new Scratch(io, options, table)) {
+    try (Scratch scratch = new Scratch(io, settings, table)) {
       if (create(scratch, table)) {
-        io.write(rows, SaveMode.Append, scratch.options());
+        io.write(rows, SaveMode.Append, scratch.settings());
         copyMissing(rows, scratch, table);
       } else {
-        io.restore(rows, options);
+        io.restore(rows, settings);
         io.server().awaitApplied(table.name());
       }
     }
@@ -67,7 +66,7 @@ final class KeyRepair {
       }
       io.warn(
           "The repair could not create its scratch table (%s), so it has also replaced the surviving rows of %s."
-              .formatted(e.detail(), options.target()));
+              .formatted(e.detail(), settings.target()));
       return false;
     }
   }
@@ -99,7 +98,7 @@ final class KeyRepair {
           "Remove .replayed from the names in dead_letter_dir, repair, and replay those records"
               + " again as `questdb-sf manual losses` shows.");
     }
-    new FlatSchema(options, rows.schema())
+    new FlatSchema(settings.options(), rows.schema())
         .options()
         .text(SfOption.VERSION_COLUMN)
         .filter(name -> table.columnType(name).isPresent())
@@ -147,6 +146,6 @@ final class KeyRepair {
   private SfException mismatch(String why, String cure) {
     return new SfException(
         ErrorCode.TABLE_MISMATCH,
-        "cannot repair %s: %s. The table is unchanged. %s".formatted(options.target(), why, cure));
+        "cannot repair %s: %s. The table is unchanged. %s".formatted(settings.target(), why, cure));
   }
 }

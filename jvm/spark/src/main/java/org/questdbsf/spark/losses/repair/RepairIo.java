@@ -25,7 +25,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.read.catalyst.HiddenIds;
 import org.questdbsf.spark.report.ReadWarning;
 
-/** Reads and writes with options that are derived from a stream's, and collects warnings. */
+/** Reads and writes with {@link RepairSettings}, and collects warnings. */
 final class RepairIo {
   private static final String FORMAT = "questdb-sf";
 
@@ -45,15 +45,16 @@ final class RepairIo {
   /**
    * Waits for the table's log first, since a server that replays it shows older columns and keys.
    */
-  Optional<TableDescription> describe(SfOptions options) {
+  Optional<TableDescription> describe(RepairSettings settings) {
+    String table = settings.options().get(SfOption.TABLE);
     ServerTables server = server();
-    server.awaitApplied(options.get(SfOption.TABLE));
-    return server.describe(options.get(SfOption.TABLE));
+    server.awaitApplied(table);
+    return server.describe(table);
   }
 
   /** Reads from the primary and waits for its log, since a survivor that is unseen is doubled. */
-  Dataset<Row> read(SfOptions options) {
-    Map<String, String> all = DerivedOptions.encode(ofStream, options);
+  Dataset<Row> read(RepairSettings settings) {
+    Map<String, String> all = DerivedOptions.encode(ofStream, settings.options());
     all.keySet().removeIf("path"::equalsIgnoreCase);
     return HiddenIds.shown(
         session
@@ -65,29 +66,30 @@ final class RepairIo {
             .load());
   }
 
-  void write(Dataset<Row> rows, SaveMode mode, SfOptions options) {
+  void write(Dataset<Row> rows, SaveMode mode, RepairSettings settings) {
     // The stream has already written its table.
-    Map<String, String> all = DerivedOptions.encode(ofStream, options.forExistingTable());
+    Map<String, String> all =
+        DerivedOptions.encode(ofStream, settings.options().forExistingTable());
     rows.write().format(FORMAT).mode(mode).options(all).save();
   }
 
   /** Appends rows to the stream's table. If that fails halfway, a rerun writes all and warns. */
-  void restore(Dataset<Row> rows, SfOptions options) {
-    write(rows, SaveMode.Append, options);
-    warnOfRemovedRows(options);
+  void restore(Dataset<Row> rows, RepairSettings settings) {
+    write(rows, SaveMode.Append, settings);
+    warnOfRemovedRows(settings);
   }
 
   /**
    * The warning has no condition, because a DELETE may have been lost together with the rows. It is
    * no Python warning, which a program can turn into an error.
    */
-  void warnOfRemovedRows(SfOptions options) {
-    ReadWarning.ofStatement(options.ignoredWarnings())
+  void warnOfRemovedRows(RepairSettings settings) {
+    ReadWarning.ofStatement(settings.options().ignoredWarnings())
         .accept(
             new Warning(
                 WarningCode.DELETED_ROWS_MAY_RETURN,
                 "The repair writes the stream's rows to %s again, and cannot tell lost rows from removed ones. Any that a DELETE or an overwrite has removed are stored again. If you have run such a statement since the first affected micro-batch, repeat it after the repair. It then applies to newer rows too."
-                    .formatted(options.target())));
+                    .formatted(settings.target())));
   }
 
   /** The stream's own letters of some micro-batches. */
@@ -96,8 +98,8 @@ final class RepairIo {
   }
 
   /** The letters of a write that has a directory to itself. */
-  SavedLetters lettersOf(SfOptions write) {
-    return letters(write, name -> true);
+  SavedLetters lettersOf(RepairSettings write) {
+    return letters(write.options(), name -> true);
   }
 
   private SavedLetters letters(SfOptions options, Predicate<String> names) {

@@ -10,7 +10,6 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.functions;
-import org.questdbsf.config.Use;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
@@ -22,8 +21,6 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.slf4j.Logger;
@@ -36,15 +33,15 @@ final class Scratch implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(Scratch.class);
 
   private final RepairIo io;
-  private final SfOptions options;
+  private final RepairSettings settings;
   private final TableDescription table;
   private final ServerTables server;
   private final String name = "questdb_sf_repair_" + UUID.randomUUID().toString().substring(24);
 
-  /** Takes the options of a batch write to the table that is repaired. */
-  Scratch(RepairIo io, SfOptions options, TableDescription table) {
+  /** Takes the settings of a batch write to the table that is repaired. */
+  Scratch(RepairIo io, RepairSettings settings, TableDescription table) {
     this.io = io;
-    this.options = options;
+    this.settings = settings;
     this.table = table;
     this.server = io.server();
   }
@@ -60,35 +57,33 @@ final class Scratch implements AutoCloseable {
     server.awaitApplied(name);
   }
 
-  /** The options of a write to the scratch table, which has its own folder of dead letters. */
-  SfOptions options() {
-    SfOptions own = options.with(SfOption.TABLE, name);
-    return own.text(SfOption.DEAD_LETTER_DIR)
-        .map(dir -> own.with(SfOption.DEAD_LETTER_DIR, dir + "/" + name))
-        .orElse(own);
+  /** The settings of a write to the scratch table. */
+  RepairSettings settings() {
+    return settings.forScratch(name);
   }
 
   Dataset<Row> read() {
-    return io.read(forCopy().with(SfOption.TABLE, name));
+    return io.read(settings().forCopy(table));
   }
 
   /** The repaired table's rows from the first to the last time of some rows, if there are any. */
   Optional<Dataset<Row>> storedAround(Dataset<Row> rows) {
     if (HiddenTime.isConstantIn(table)) {
-      return Optional.of(io.read(forCopy()));
+      return Optional.of(io.read(settings.forCopy(table)));
     }
     Column time = RepairIo.column(table.designated().orElseThrow());
     Row span = rows.agg(functions.min(time), functions.max(time)).first();
     if (span.isNullAt(0)) {
       return Optional.empty();
     }
-    return Optional.of(io.read(forCopy()).where(time.between(span.get(0), span.get(1))));
+    return Optional.of(
+        io.read(settings.forCopy(table)).where(time.between(span.get(0), span.get(1))));
   }
 
   /** The columns of the repaired table that a frame fills, apart from some with folded names. */
   List<String> columns(Dataset<Row> frame, Set<String> apartFrom) {
     List<String> filled =
-        Stream.of(new FlatSchema(options, frame.schema()).schema().fieldNames())
+        Stream.of(new FlatSchema(settings.options(), frame.schema()).schema().fieldNames())
             .map(Names::fold)
             .filter(column -> !apartFrom.contains(column))
             .toList();
@@ -105,27 +100,18 @@ final class Scratch implements AutoCloseable {
 
   /** Appends rows that were read from here to the repaired table, and waits for them. */
   void copy(Dataset<Row> rows) {
-    copy(rows, forCopy());
+    copy(rows, settings.forCopy(table));
   }
 
   /** As {@link #copy(Dataset)}, but keeps the stored rows that have a higher version. */
   void copy(Dataset<Row> rows, String versionColumn) {
-    copy(rows, forCopy().with(SfOption.VERSION_COLUMN, versionColumn));
+    copy(rows, settings.forCopy(table).versionedBy(versionColumn));
   }
 
-  private void copy(Dataset<Row> rows, SfOptions ofCopy) {
-    io.warnOfRemovedRows(options); // first, since the rerun of a killed repair may find nothing
+  private void copy(Dataset<Row> rows, RepairSettings ofCopy) {
+    io.warnOfRemovedRows(settings); // first, since the rerun of a killed repair may find nothing
     io.write(rows, SaveMode.Append, ofCopy);
     server.awaitApplied(table.name());
-  }
-
-  private SfOptions forCopy() {
-    SfOptions copy = options.only(Use.REPAIR_COPY);
-    if (table.columns().containsValue("CHAR")) { // a read shows its zero as null
-      copy = copy.with(SfOption.NULLS_CHAR, "zero");
-    }
-    return copy.with(SfOption.RECORD_TYPES, "off")
-        .with(SfOption.TIMESTAMP, table.designated().orElseThrow());
   }
 
   /** Never throws, which would hide the outcome of the repair. */

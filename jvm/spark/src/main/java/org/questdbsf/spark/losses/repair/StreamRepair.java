@@ -13,7 +13,6 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
-import org.questdbsf.config.Use;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
@@ -26,7 +25,6 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.FlatSchema;
-import org.questdbsf.spark.write.plan.ImpliedOptions;
 import org.questdbsf.spark.write.plan.SchemaCheck;
 
 /** The repair of one alarm. It removes no row, and may run any number of times. */
@@ -93,14 +91,14 @@ public final class StreamRepair {
 
   /** Takes all rows of the batches, as the stream gave them to its sink. Returns warnings. */
   public List<String> write(Dataset<Row> rows) throws InterruptedException {
-    SfOptions batch = forBatch(rows);
+    RepairSettings batch = RepairSettings.of(options, rows.schema(), batches.folder().toString());
     Variation variation =
-        new Variation(rows, new FlatSchema(batch, rows.schema()), batches.lastTime());
+        new Variation(rows, new FlatSchema(batch.options(), rows.schema()), batches.lastTime());
     requireSameRows(variation);
     if (options.on(SfOption.EXACTLY_ONCE)) {
       writeByIds(rows, batch, variation);
     } else {
-      writeByKeys(rows, batch.with(SfOption.REQUIRE_DEDUP, "on"), variation);
+      writeByKeys(rows, batch.requiringKeys(), variation);
     }
     if (!variation.columns().isEmpty() || variation.inMessages()) {
       io.warn(
@@ -117,7 +115,7 @@ public final class StreamRepair {
     return io.takeWarnings();
   }
 
-  private void writeByKeys(Dataset<Row> rows, SfOptions batch, Variation variation) {
+  private void writeByKeys(Dataset<Row> rows, RepairSettings batch, Variation variation) {
     SavedLetters replayed = io.lettersOf(batches).replayed();
     boolean mayChangeSurvivors = !variation.columns().isEmpty() || replayed.exist();
     // In one scratch table, the rows of several tables would replace each other.
@@ -125,14 +123,14 @@ public final class StreamRepair {
       forEachTable(rows, batch, (one, own) -> new KeyRepair(io, variation, replayed, one).run(own));
       return;
     }
-    if (batch.list(SfOption.DEDUP_KEYS).stream().anyMatch(variation::inColumn)) {
+    if (batch.options().list(SfOption.DEDUP_KEYS).stream().anyMatch(variation::inColumn)) {
       throw wouldDouble("the rows get other keys whenever they are computed");
     }
     io.restore(rows, batch);
-    batch.text(SfOption.TABLE).ifPresent(io.server()::awaitApplied);
+    batch.options().text(SfOption.TABLE).ifPresent(io.server()::awaitApplied);
   }
 
-  private void writeByIds(Dataset<Row> rows, SfOptions batch, Variation variation)
+  private void writeByIds(Dataset<Row> rows, RepairSettings batch, Variation variation)
       throws InterruptedException {
     if (variation.inMessages()) { // an id stands for the text of its message
       throw wouldDouble("the messages differ whenever they are computed");
@@ -155,8 +153,8 @@ public final class StreamRepair {
   }
 
   private void forEachTable(
-      Dataset<Row> rows, SfOptions batch, BiConsumer<SfOptions, Dataset<Row>> repair) {
-    if (!batch.isSet(SfOption.TABLE_COLUMN)) {
+      Dataset<Row> rows, RepairSettings batch, BiConsumer<RepairSettings, Dataset<Row>> repair) {
+    if (!batch.options().isSet(SfOption.TABLE_COLUMN)) {
       repair.accept(batch, rows);
       return;
     }
@@ -183,29 +181,15 @@ public final class StreamRepair {
     }
   }
 
-  private void writeToTablesOfMessages(Dataset<Row> rows, SfOptions batch, Variation variation) {
-    FlatSchema flat = new FlatSchema(batch, rows.schema());
+  private void writeToTablesOfMessages(
+      Dataset<Row> rows, RepairSettings batch, Variation variation) {
+    FlatSchema flat = new FlatSchema(batch.options(), rows.schema());
     SchemaCheck.precheck(flat.options(), flat.schema()); // table_column may name no field either
     String field = flat.options().get(SfOption.TABLE_COLUMN);
     for (String table :
-        new MessageTables(batch, Sessions.zone()).in(rows, message(rows).orElseThrow())) {
+        new MessageTables(batch.options(), Sessions.zone()).in(rows, message(rows).orElseThrow())) {
       new IdRepair(io, batches, variation, batch.forTable(table)).namedBy(field).run(rows);
     }
-  }
-
-  private SfOptions forBatch(Dataset<Row> rows) {
-    SfOptions batch =
-        ImpliedOptions.of(options, rows.schema(), null, false).withoutSlots().only(Use.REPAIR);
-    if (!batch.isSet(SfOption.NEW_COLUMNS)) { // a new column shows that the rows were read wrongly
-      batch = batch.with(SfOption.NEW_COLUMNS, "error");
-    }
-    // The stream has saved these letters already, and one task may now meet those of many batches.
-    return batch.isSet(SfOption.DEAD_LETTER_DIR)
-        ? batch
-            .with(SfOption.DEAD_LETTER_DIR, batches.folder() + "/letters")
-            .with(SfOption.DEAD_LETTER_DIR_IS_PERSISTENT, "on")
-            .with(SfOption.MAX_DEAD_LETTER_ROWS, Integer.toString(Integer.MAX_VALUE))
-        : batch;
   }
 
   private void requireSameRows(Variation variation) {

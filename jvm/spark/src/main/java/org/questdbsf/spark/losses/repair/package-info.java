@@ -6,7 +6,7 @@
  * choice of a way); {@code LostBatches} (which micro-batches); {@code SourceFiles} and {@code
  * Variation} (how a second read differs from the first); {@code KeyRepair}; {@code IdRepair} (for
  * {@code exactly_once}) with {@code MissingRows} and {@code ChangedColumns}; {@code SavedLetters},
- * {@code Scratch} and {@code RepairIo}.
+ * {@code Scratch}, {@code RepairSettings} and {@code RepairIo}.
  *
  * <p>{@link org.questdbsf.spark.losses.repair.SkippedFiles} with {@code FileLog} and {@code
  * SourceFolder} serves Python's {@code check_files}, which finds input that never reached the sink.
