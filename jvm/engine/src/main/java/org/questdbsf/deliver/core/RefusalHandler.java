@@ -18,6 +18,7 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.reject.FrameRefusal;
 import org.questdbsf.reject.FrameRefusal.Retryability;
 import org.questdbsf.reject.PoisonDetector;
+import org.questdbsf.reject.RefusalCount;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.reject.UnansweredDisconnects;
@@ -285,6 +286,6 @@ final class RefusalHandler {
 
   private String refusedSince(long since, long now) {
     long millis = TimeUnit.NANOSECONDS.toMillis(now - since);
-    return "refused " + poison.refusals() + " times in " + millis + " ms";
+    return new RefusalCount(poison.refusals(), millis).describe();
   }
 }

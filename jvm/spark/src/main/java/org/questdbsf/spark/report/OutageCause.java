@@ -1,19 +1,16 @@
 package org.questdbsf.spark.report;
 
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.reject.RefusalCount;
 
 /** Tells whether the failure of a write is due to an outage. Its error code alone does not. */
 public final class OutageCause {
-  /** The time limit also ends the retries of a frame that a running server keeps rejecting. */
-  private static final Pattern REJECTIONS = Pattern.compile("refused \\d+ times in \\d+ ms");
-
   private static final Set<Kind> WRONG_SETTINGS =
       Set.of(Kind.MISCONFIGURED, Kind.VERSION, Kind.WRONG_PORT);
 
@@ -24,8 +21,9 @@ public final class OutageCause {
 
   /** Judges a {@link FailureCause}, which is all that Spark tells of a task or a stream. */
   public static boolean isOutage(String cause) {
+    // The time limit also ends the retries of a frame that a running server keeps rejecting.
     return FailureCause.codeOf(cause).orElse(null) == ErrorCode.OUTAGE_BUDGET_EXHAUSTED
-        && !REJECTIONS.matcher(cause).find();
+        && !RefusalCount.isIn(cause);
   }
 
   /** Judges an error of the driver, whose SQL statements have other codes than tasks. */
