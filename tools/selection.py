@@ -78,7 +78,7 @@ SUBJECTS = {
                 "spark.checks.*",
             ),
             *("spark.json.*", "spark.deadletter.*", "spark.internals.*"),
-            *("spark.query.*", "admission.*", "convert.*", "order.*"),
+            *("spark.query.*", "admission.*", "audit.*", "convert.*", "order.*"),
         ),
         python=("spark/writing",),
     ),

@@ -15,7 +15,7 @@ MOST_FOR_SMALL, MOST_FOR_BATCH = 5, 25
 """The requests that a statement on one table may make with ``atomic=off``, and a batch to any number of tables."""
 
 MOST_FOR_EXACT = MOST_FOR_SMALL + 3
-"""An exactly-once append adds the driver's connection, and two readings of the table's statement count."""
+"""An exactly-once append adds the driver's connection, its lookup, and the table's statement count."""
 
 _RUNS = 4
 

@@ -95,6 +95,9 @@ public final class TableCache {
   /** How many changes of columns a scan of the log has found beyond the columns, and when. */
   public record Changes(long count, long at) {}
 
+  /** A table's last transaction. */
+  public record WalEnd(long tableId, long logged) {}
+
   /**
    * The state of several tables, by lower-case name.
    *
@@ -145,6 +148,15 @@ public final class TableCache {
     now(name, Purpose.IDENTITY);
     synchronized (tables) {
       return Optional.ofNullable(tables.get(Names.fold(name)).entry);
+    }
+  }
+
+  /** Where a table's WAL ended at its last listing, however old; empty if there is none. */
+  public Optional<WalEnd> lastWalEnd(String name) {
+    synchronized (tables) {
+      CacheEntry table = tables.get(Names.fold(name));
+      return Optional.ofNullable(table.entry)
+          .map(entry -> new WalEnd(entry.id(), table.log.logged()));
     }
   }
 

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableCache.WalEnd;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -45,6 +47,39 @@ public record StatementCount(long tableId, long logged, long statements) {
           new StatementCount(number(row, 1), logged, logged - number(row, 3)));
     }
     return found;
+  }
+
+  /**
+   * As {@link #of}, for counts that later ones are compared with.
+   *
+   * <p>A commit that is under way can pass for a statement, which could hide a later one. So the
+   * lower of two readings counts. If no WAL has grown since the last lookup, that lookup stands for
+   * the first reading, which could not have been lower.
+   */
+  public static Map<String, StatementCount> baseline(
+      SqlOverHttp sql, Endpoint host, Collection<String> tables)
+      throws SqlFailure, InterruptedException {
+    TableCache cache = TableCache.of(sql, host);
+    Map<String, WalEnd> listed = new HashMap<>();
+    tables.forEach(table -> cache.lastWalEnd(table).ifPresent(end -> listed.put(table, end)));
+    Map<String, StatementCount> counts = of(sql, host, tables);
+    boolean areQuiet =
+        tables.stream()
+            .allMatch(
+                table -> counts.containsKey(table) && counts.get(table).endsAt(listed.get(table)));
+    if (!areQuiet) {
+      of(sql, host, tables)
+          .forEach((table, second) -> counts.merge(table, second, StatementCount::lower));
+    }
+    return counts;
+  }
+
+  private boolean endsAt(WalEnd end) {
+    return new WalEnd(tableId, logged).equals(end);
+  }
+
+  private StatementCount lower(StatementCount later) {
+    return statements < later.statements ? this : later;
   }
 
   private static long number(List<Object> row, int column) {

@@ -98,6 +98,15 @@ public final class MarkerTables {
     new MarkerTables(new StagingSql(sql, host, FENCE_MILLIS));
   }
 
+  /**
+   * Counts a table's statements ahead of a commit. At the commit, that round trip would outdate the
+   * connection's lookup of the table, and so cost another.
+   */
+  public static void countAhead(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    new MarkerTables(new StagingSql(sql, host, FENCE_MILLIS)).counts(List.of(Names.fold(table)));
+  }
+
   /** Whether the login lacks a permission, or has never been able to run SQL. */
   public static boolean isForbidden(SqlFailure e) {
     return e.isDenied() || e.isNoSql() && !e.isWithdrawn();
@@ -247,8 +256,7 @@ public final class MarkerTables {
 
   /**
    * The counts of these tables at a recent moment. An older count only leads to a comparison of
-   * rows. A commit that is under way can pass for a statement, which could hide a later one, so the
-   * lower of two readings counts.
+   * rows.
    */
   Map<String, StatementCount> counts(List<String> tables) throws SqlFailure, InterruptedException {
     long now = db.clock().nanoTime();
@@ -260,12 +268,9 @@ public final class MarkerTables {
       }
     }
     if (counts.size() < tables.size()) {
-      Map<String, StatementCount> first = StatementCount.of(db.sql(), db.host(), tables);
-      Map<String, StatementCount> second = StatementCount.of(db.sql(), db.host(), tables);
+      Map<String, StatementCount> found = StatementCount.baseline(db.sql(), db.host(), tables);
       for (String table : tables) {
-        StatementCount one = first.getOrDefault(table, UNKNOWN_COUNT);
-        StatementCount two = second.getOrDefault(table, UNKNOWN_COUNT);
-        counts.put(table, one.statements() < two.statements() ? one : two);
+        counts.put(table, found.getOrDefault(table, UNKNOWN_COUNT));
         known.counts.put(table, new Counted(counts.get(table), now));
       }
     }
