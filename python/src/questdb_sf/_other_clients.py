@@ -16,7 +16,7 @@ WORKING_CALL = (
     "A connect string begins with ws::, or wss:: for TLS, and names QuestDB's HTTP port. To authenticate, add the "
     "keywords username and password, or token. In place of TimestampNanos, TimestampMicros and ServerTimestamp, pass a "
     "datetime, or this package's Nanos(n), Micros(n) or SERVER_TIMESTAMP. "
-    "A datetime without a zone is read as UTC. With your own address, table and values, run: "
+    "Give each datetime a time zone. With your own address, table and values, run: "
     "from datetime import datetime, timezone; from questdb_sf import Sender; "
     'sender = Sender.from_conf("ws::addr=localhost:9000;"); '
     'sender.row("trades", symbols={"side": "buy"}, columns={"price": 3.5}, at=datetime.now(timezone.utc)); '
