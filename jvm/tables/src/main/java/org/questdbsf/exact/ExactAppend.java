@@ -265,7 +265,7 @@ public final class ExactAppend {
     if (found != null && !Outcomes.awaitLogged(db, found.name())) {
       return Presence.UNKNOWN;
     }
-    if (found == null || db.countVisibleNow(found, TimeRanges.all()) == 0) {
+    if (found == null || db.counts().countVisibleNow(found, TimeRanges.all()) == 0) {
       return Presence.EMPTY_TABLE;
     }
     StagedRows staged = rows.stage(part);

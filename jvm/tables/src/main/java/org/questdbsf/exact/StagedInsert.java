@@ -209,18 +209,21 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
     if (db.transactionCount(table) == last.count().logged() + 1) {
       return true;
     }
-    return db.countFrom(
-            "tables() WHERE table_name = %s AND wal_tx_size_max >= %s"
-                .formatted(Sql.literal(table), db.countFrom(rows.from(staging, "true"))))
+    return db.counts()
+            .countFrom(
+                "tables() WHERE table_name = %s AND wal_tx_size_max >= %s"
+                    .formatted(
+                        Sql.literal(table), db.counts().countFrom(rows.from(staging, "true"))))
         > 0;
   }
 
   private long copiesAmongAccepted(StagingSql db, TableDescription staging)
       throws SqlFailure, InterruptedException {
     String hash = Checksums.hash(staging, StagedRows.columns(staging));
-    return db.countFrom(
-        "(SELECT %1$s h FROM %2$s) t JOIN (SELECT DISTINCT %1$s h FROM %3$s) w ON t.h = w.h"
-            .formatted(hash, rows.from(staging, "true"), witnessRows(staging)));
+    return db.counts()
+        .countFrom(
+            "(SELECT %1$s h FROM %2$s) t JOIN (SELECT DISTINCT %1$s h FROM %3$s) w ON t.h = w.h"
+                .formatted(hash, rows.from(staging, "true"), witnessRows(staging)));
   }
 
   /**

@@ -135,7 +135,7 @@ public record StagedRows(
     }
     StagedRows checked = new StagedRows(stem, accepted, dropped, irregular);
     long sent = accepted.values().stream().mapToLong(Long::longValue).sum();
-    long found = irregular.isEmpty() ? sent : db.countFrom(checked.from(table, "true"));
+    long found = irregular.isEmpty() ? sent : db.counts().countFrom(checked.from(table, "true"));
     if (found < sent - dropped) {
       throw lost("it has %s of the %s rows that were sent".formatted(found, sent - dropped));
     }
@@ -204,15 +204,17 @@ public record StagedRows(
   Presence presenceIn(
       StagingSql db, TableDescription table, TableDescription target, boolean timedByServer)
       throws SqlFailure, InterruptedException {
-    long rows = db.countFrom(from(table, "true"));
+    long rows = db.counts().countFrom(from(table, "true"));
     long found = 0;
     if (timedByServer) {
       found = matches(db, COMMON, from(table, "true"), table, target, "true", true);
     } else {
-      long all = db.count(table, TimeRanges.all());
-      Instant first = db.timeOfRow(table, TimeRanges.all(), 0).orElse(Instant.EPOCH);
-      Instant end = db.newest(table, TimeRanges.all()).orElse(first).plus(1, ChronoUnit.MICROS);
-      for (TimeRanges slice : db.slices(table, TimeRanges.of(first, end), all, SLICE_ROWS)) {
+      long all = db.counts().count(table, TimeRanges.all());
+      Instant first = db.counts().timeOfRow(table, TimeRanges.all(), 0).orElse(Instant.EPOCH);
+      Instant end =
+          db.counts().newest(table, TimeRanges.all()).orElse(first).plus(1, ChronoUnit.MICROS);
+      for (TimeRanges slice :
+          db.counts().slices(table, TimeRanges.of(first, end), all, SLICE_ROWS)) {
         found +=
             matches(
                 db, COMMON, from(table, slice.sql(table)), table, target, slice.sql(target), false);

@@ -217,8 +217,9 @@ final class DropAndInsert {
     long inserted = 0;
     for (SurvivorOrder.Round round : rounds) {
       LogWindow window = watch.newWindow();
-      long oldRows = db.count(table, times);
-      if (db.count(table, part.times().and(drop.partitions())) != inserted || !send(copy, round)) {
+      long oldRows = db.counts().count(table, times);
+      if (db.counts().count(table, part.times().and(drop.partitions())) != inserted
+          || !send(copy, round)) {
         found.add(insertWithoutUndoing(copy, part));
         break;
       }
@@ -253,8 +254,8 @@ final class DropAndInsert {
     TimeRanges dropped = part.times().and(drop.partitions());
     TimeRanges times = part.times().and(claim.times());
     LogWindow window = watch.newWindow();
-    long oldRows = db.count(table, times);
-    boolean isEmpty = db.count(table, dropped) == 0;
+    long oldRows = db.counts().count(table, times);
+    boolean isEmpty = db.counts().count(table, dropped) == 0;
     long sent = copy.countExceptKeysIn(part.times(), isEmpty ? TimeRanges.none() : dropped);
     inserts++;
     if (isEmpty) {

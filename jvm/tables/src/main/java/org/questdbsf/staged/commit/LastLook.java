@@ -64,7 +64,7 @@ record LastLook(
         continue;
       }
       List<Long> counts =
-          db.countEachVisibleNow(table, List.of(watched, dropped, TimeRanges.all()));
+          db.counts().countEachVisibleNow(table, List.of(watched, dropped, TimeRanges.all()));
       requireSame.accept(counts.get(0));
       if (mark.isApplied() && mark.equals(mark())) { // the counts are exactly those at the mark
         return window.advanceTo(mark, counts.get(1), counts.get(2));

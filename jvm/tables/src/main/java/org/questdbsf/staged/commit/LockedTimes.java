@@ -27,7 +27,7 @@ record LockedTimes(Claim claim, RowSet rows, long oldRowCount) {
     Claim claim = context.lock().take(() -> Claim.toReplace(table, times.shortened(), rows, alone));
     context.otherWrites().requireNoGapIn(times, removed.wholeTimes());
     context.otherWrites().kept().holdBackKeptRows(removed.wholeTimes());
-    return new LockedTimes(claim, removed, context.db().count(table, removed));
+    return new LockedTimes(claim, removed, context.db().counts().count(table, removed));
   }
 
   /**

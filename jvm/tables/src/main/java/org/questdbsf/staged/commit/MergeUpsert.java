@@ -90,7 +90,7 @@ final class MergeUpsert {
   }
 
   private Start start(LogWindow.Counts atStart) throws SqlFailure, InterruptedException {
-    return new Start(new LogWindow(db, table, atStart), db.count(table, times));
+    return new Start(new LogWindow(db, table, atStart), db.counts().count(table, times));
   }
 
   /** Returns empty if the WAL guard has failed. */
@@ -128,7 +128,7 @@ final class MergeUpsert {
     try {
       Interference others =
           start.window.afterUpsert(times, start.rows, merge.rows(), merge.updates());
-      copy.requireNoneMissing(RowSet.of(times), db.count(table, times));
+      copy.requireNoneMissing(RowSet.of(times), db.counts().count(table, times));
       // Old rows stand in the place of lost ones, so the table's count cannot show these losses.
       copy.rows().requireAllStillStaged(db, table);
       copy.requireLogged(start.window.lastTransactionAtCheck());

@@ -195,7 +195,7 @@ final class PartitionRewrite {
       BatchRun run, TableDescription table, TimeRanges window, TimeRanges partitions, RowSet added)
       throws SqlFailure, InterruptedException {
     TimeRanges dropped = partitions.or(rewrite.whole().and(window));
-    long oldRows = db.count(table, dropped);
+    long oldRows = db.counts().count(table, dropped);
     NewRows rows = survivors.addTo(newRows.get(window));
     Claim claim = run.claim(dropped, oldRows, rows);
     if (newRows.get(window).count() > 0) {

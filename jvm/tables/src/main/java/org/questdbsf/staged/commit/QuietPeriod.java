@@ -34,7 +34,7 @@ final class QuietPeriod {
     this.table = table;
     this.counts = LogWindow.Counts.of(db, table);
     for (TimeRanges some : partitions) {
-      rowCounts.put(some, db.count(table, some));
+      rowCounts.put(some, db.counts().count(table, some));
     }
     this.rhythm = CommitRhythm.of(db, table.name());
     this.began = db.nowMillis();
@@ -56,7 +56,7 @@ final class QuietPeriod {
       return;
     }
     for (Map.Entry<TimeRanges, Long> before : rowCounts.entrySet()) {
-      if (db.count(table, before.getKey()) != before.getValue()) {
+      if (db.counts().count(table, before.getKey()) != before.getValue()) {
         throw Survivors.otherWriter(before.getKey());
       }
     }

@@ -53,7 +53,8 @@ final class RangeAppend {
     TimeRanges times = staging.span();
     context.steps().accept("waiting for the lock");
     Claim claim =
-        lock.take(() -> Claim.toAppend(targetBefore, times, db.count(targetBefore, times), rows));
+        lock.take(() ->
+            Claim.toAppend(targetBefore, times, db.counts().count(targetBefore, times), rows));
     context.otherWrites().requireNoGapIn(times, /* whole= */ TimeRanges.none());
     context.otherWrites().reruns().requireNotRepeated(claim, targetBefore, serverTime);
     requireTargetAccepts(staging, rows);
@@ -85,7 +86,7 @@ final class RangeAppend {
   private long countOldRowsThatStay(TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
     boolean anyOldRowMayBeReplaced = !table.dedupKeys().isEmpty();
-    return anyOldRowMayBeReplaced ? 0 : db.countVisibleNow(table, times);
+    return anyOldRowMayBeReplaced ? 0 : db.counts().countVisibleNow(table, times);
   }
 
   /** Inserts each part in its own transaction. */
@@ -123,7 +124,8 @@ final class RangeAppend {
       boolean isApplied = db.awaitApplied(target.name());
       if (isApplied) {
         copy.requireNoneMissing(
-            RowSet.of(times), db.countVisibleNow(copy.destination(), times) - oldRowsThatStay);
+            RowSet.of(times),
+            db.counts().countVisibleNow(copy.destination(), times) - oldRowsThatStay);
       }
       copy.requireLogged(transactionsBefore); // last, because old rows can hide a lost upsert
       return Outcome.done(change);

@@ -66,12 +66,12 @@ public final class RangeDelete {
 
   /** Whether no row matches, and no live write may be about to add one. */
   private boolean hasNothingToDelete(RowSet rows) throws SqlFailure, InterruptedException {
-    if (context.db().count(target.table(), rows) > 0) {
+    if (context.db().counts().count(target.table(), rows) > 0) {
       return false;
     }
     // Count again, because a write that had dropped the rows may just have inserted them.
     return context.otherWrites().recoverAndListLiveClaims().isEmpty()
-        && context.db().count(target.table(), rows) == 0;
+        && context.db().counts().count(target.table(), rows) == 0;
   }
 
   private Staging createStagingForSurvivors(RowSet rows) throws SqlFailure, InterruptedException {

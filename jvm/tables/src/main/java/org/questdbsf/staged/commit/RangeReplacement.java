@@ -95,7 +95,7 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
           TimeRanges window = windows.get(index);
           RowSet rows = locked.rows().within(window);
           TimeRanges dropped = partitions.and(window);
-          long oldRows = context.db().count(table, rows.within(dropped));
+          long oldRows = context.db().counts().count(table, rows.within(dropped));
           NewRows staged = locked.claim().rows().within(context.db(), table, window);
           LockedTimes batch = new LockedTimes(run.claim(dropped, oldRows, staged), rows, oldRows);
           return dropAndInsert(table, batch, dropped, /* hasBackup= */ false);
@@ -112,7 +112,7 @@ record RangeReplacement(CommitContext context, LockedTimes locked) {
     TimeRanges watched = context.lostUpdateCheck().within(rows.times()).or(outside);
     DropAndInsert.Guard staysEmpty =
         () -> {
-          if (context.db().count(table, outside) > 0) {
+          if (context.db().counts().count(table, outside) > 0) {
             throw DropAndInsert.addedRows(outside);
           }
         };

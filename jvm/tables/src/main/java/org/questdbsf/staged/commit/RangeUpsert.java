@@ -122,7 +122,7 @@ final class RangeUpsert {
     TimeRanges watched = context.lostUpdateCheck().within(times);
     watch.start(watched);
     long rowsInTimes =
-        replaced.isFiltered() ? db.count(context.target().table(), times) : oldRowCount;
+        replaced.isFiltered() ? db.counts().count(context.target().table(), times) : oldRowCount;
     TableDescription table = staging.addMissingColumnsToTarget();
     staging.checks(claim.rows()).requireAllStillStaged();
     context.steps().accept("upserting rows");

@@ -197,7 +197,7 @@ public final class Removal {
   }
 
   private boolean arePartitionsEmpty() throws SqlFailure, InterruptedException {
-    return db.count(table, partitions) == 0;
+    return db.counts().count(table, partitions) == 0;
   }
 
   /**
@@ -209,7 +209,7 @@ public final class Removal {
    */
   void confirm(long transactionsBefore, long rowsBefore) throws SqlFailure, InterruptedException {
     try {
-      long left = db.count(table, partitions);
+      long left = db.counts().count(table, partitions);
       if (left == 0) {
         return;
       }

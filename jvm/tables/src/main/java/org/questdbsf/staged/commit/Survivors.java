@@ -75,11 +75,13 @@ final class Survivors {
     this.partitions = partitions;
     this.inTarget = removed.othersIn(partitions, table);
     this.transactionsBefore = db.transactionCount(table.name());
-    this.rowsInPartitions = db.count(table, partitions);
+    this.rowsInPartitions = db.counts().count(table, partitions);
     // Not counted by the condition that selects the copy, so that each checks the other.
-    this.count = rowsInPartitions - db.count(table, removed.within(partitions));
+    this.count = rowsInPartitions - db.counts().count(table, removed.within(partitions));
     long step = TRANSACTION_VALUES / table.columns().size();
-    this.slices = db.slices(table, inTarget.times(), db.count(table, inTarget.times()), step);
+    this.slices =
+        db.counts()
+            .slices(table, inTarget.times(), db.counts().count(table, inTarget.times()), step);
   }
 
   long count() {
@@ -100,7 +102,7 @@ final class Survivors {
     long next = FIRST_NUMBER;
     for (TimeRanges piece : pieces) {
       firstNumbers.put(piece, next);
-      next += pieces.size() == 1 ? count : db.count(table, inTarget.within(piece));
+      next += pieces.size() == 1 ? count : db.counts().count(table, inTarget.within(piece));
     }
     Slices.allMatch(
         pieces,
@@ -108,10 +110,12 @@ final class Survivors {
           send(inTarget.within(piece), firstNumbers.get(piece));
           return true;
         });
-    long copied = db.count(staging, Numbering.survivorsIn(partitions));
-    Instant sampleEnd = db.timeOfRow(table, inTarget.times().shortened(), SAMPLE_ROWS).orElse(null);
+    long copied = db.counts().count(staging, Numbering.survivorsIn(partitions));
+    Instant sampleEnd =
+        db.counts().timeOfRow(table, inTarget.times().shortened(), SAMPLE_ROWS).orElse(null);
     if (copied != count || !copyEquals(table, TimeRanges.of(null, sampleEnd))) {
-      throw db.count(table, partitions) != rowsInPartitions || (copied == count && wasWritten())
+      throw db.counts().count(table, partitions) != rowsInPartitions
+              || (copied == count && wasWritten())
           ? otherWriter(partitions)
           : Obstacle.of(
               "the copy of the rows that must stay in its partitions %s differs from them (%s of %s rows were copied)"
@@ -166,8 +170,8 @@ final class Survivors {
     }
     List<TimeRanges> halves = new ArrayList<>();
     for (TimeRanges slice : slices) {
-      long rows = db.count(table, slice);
-      halves.addAll(db.slices(table, slice, rows, rows / 2 + 1));
+      long rows = db.counts().count(table, slice);
+      halves.addAll(db.counts().slices(table, slice, rows, rows / 2 + 1));
     }
     return halves;
   }
@@ -251,7 +255,7 @@ final class Survivors {
       throw Obstacle.conflict(TargetTable.ALTERED).with(Reason.TABLE_ALTERED);
     }
     if (wasWritten
-        && (db.count(table, partitions) != rowsInPartitions
+        && (db.counts().count(table, partitions) != rowsInPartitions
             || !copyEquals(expected, TimeRanges.all()))) {
       throw otherWriter(partitions);
     }

@@ -135,7 +135,7 @@ public final class VersionUpsert {
 
   private List<TimeRanges> slices(KeyCover keys, TimeRanges span)
       throws SqlFailure, InterruptedException {
-    return db.slices(keys.staging(), span, keys.rows().count(), KeyCover.SLICE_ROWS);
+    return db.counts().slices(keys.staging(), span, keys.rows().count(), KeyCover.SLICE_ROWS);
   }
 
   private Outcome upsert(KeyCover keys, List<TimeRanges> parts, boolean isNumbered)
@@ -174,7 +174,8 @@ public final class VersionUpsert {
           "(SELECT s.* FROM %s%s) s".formatted(db.joinThatFailsDuringReplay(table), selected);
       if (send(copy, guard + replayed)) {
         // An INSERT without rows logs no transaction.
-        if (db.transactionCount(table) <= last && db.countFrom(rows.exceptOutdated()) > 0) {
+        if (db.transactionCount(table) <= last
+            && db.counts().countFrom(rows.exceptOutdated()) > 0) {
           copy.requireLogged(last);
         }
         return outdated;

@@ -81,7 +81,7 @@ final class WriterWatch {
     }
     window = newWindow();
     transactionsBefore = window.lastTransactionAtCheck(); // the log's length as the window opened
-    long watchedRows = db.count(target.table(), watched);
+    long watchedRows = db.counts().count(target.table(), watched);
     // The window covers the time from now on. This check covers the time since the job's read, for
     // the part of the replaced ranges that was read.
     lostUpdateCheck.requireUnchanged(replaced.times());
@@ -91,7 +91,7 @@ final class WriterWatch {
   /** Notes the rows of the partitions to drop. Call this after the checks. */
   void expectDropOf(TimeRanges partitions) throws SqlFailure, InterruptedException {
     if (window != null) {
-      window.expectDropOf(db.count(target.table(), partitions));
+      window.expectDropOf(db.counts().count(target.table(), partitions));
     }
   }
 
@@ -160,7 +160,7 @@ final class WriterWatch {
       throws SqlFailure, InterruptedException {
     TableDescription table = copy.destination();
     long sent = copy.rows().count();
-    long found = db.count(table, region);
+    long found = db.counts().count(table, region);
     copy.requireNoneMissing(region, found);
     boolean hasUnexplainedRows =
         found > sent && db.transactionCount(table.name()) - transactionsBefore <= ownTransactions;

@@ -63,7 +63,7 @@ public final class Rollback {
 
   private boolean dropIfEmpty(StagingSql db) throws SqlFailure, InterruptedException {
     long transactionsBefore = db.transactionCount(name);
-    if (db.count(created, TimeRanges.all()) > 0) {
+    if (db.counts().count(created, TimeRanges.all()) > 0) {
       return false;
     }
     // A row may arrive after the count. No writer knows the new name, so after the rename the log

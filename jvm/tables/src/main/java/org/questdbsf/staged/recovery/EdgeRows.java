@@ -17,8 +17,9 @@ record EdgeRows(boolean hasFirst, boolean hasLast) {
   static EdgeRows of(StagingSql db, TableDescription table, TimeRanges span)
       throws SqlFailure, InterruptedException {
     List<Long> counts =
-        db.countEachVisibleNow(
-            table, List.of(upTo(span.start().plus(1, ChronoUnit.MICROS)), upTo(span.end())));
+        db.counts()
+            .countEachVisibleNow(
+                table, List.of(upTo(span.start().plus(1, ChronoUnit.MICROS)), upTo(span.end())));
     return new EdgeRows(counts.get(0) > 0, counts.get(1) > 0);
   }
 

@@ -69,7 +69,7 @@ public final class KeptClaims {
       if (!removesReadRows) {
         continue;
       }
-      long present = db.count(target.table(), claim.times());
+      long present = db.counts().count(target.table(), claim.times());
       boolean isAllOldOrAllNew =
           !claim.isRewrite()
               && (present == claim.rowCountBefore() || present == claim.rows().count());
@@ -142,7 +142,7 @@ public final class KeptClaims {
       dropTables(other);
     } else if (claim.isRewrite() && claim.times().overlaps(replaced)) {
       TableDescription staging = db.require(other.staging());
-      if (db.countFrom(claim.rows().stagingFromClause(staging, left)) == 0) {
+      if (db.counts().countFrom(claim.rows().stagingFromClause(staging, left)) == 0) {
         dropTables(other);
         return;
       }
@@ -161,7 +161,7 @@ public final class KeptClaims {
     TableDescription table = db.find(own.target()).orElse(null);
     if (table == null || table.designated().isEmpty()) {
       return staging.columns().containsKey(Numbering.COLUMN)
-          && db.count(staging, Numbering.survivorsIn(TimeRanges.all())) > 0;
+          && db.counts().count(staging, Numbering.survivorsIn(TimeRanges.all())) > 0;
     }
     Optional<Gap> gap = SurvivorRecovery.findUnclaimed(db, table, staging);
     gaps.put(other, gap.orElse(null));

@@ -40,7 +40,7 @@ public final class RerunCheck {
       if (!mayBeRerunOf(claim, append, serverTime)) {
         continue;
       }
-      long present = db.count(table, claim.times());
+      long present = db.counts().count(table, claim.times());
       boolean mayMerge = !serverTime && !table.dedupKeys().isEmpty();
       if (present == claim.rowCountBefore() || (mayMerge && addsNoCopy(append, claim, table))) {
         kept.dropTables(other);

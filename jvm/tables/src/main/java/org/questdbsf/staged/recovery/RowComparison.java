@@ -67,7 +67,8 @@ record RowComparison(StagingSql db, StagedColumns columns, NewRows rows, RowSet 
   List<TimeRanges> slices(TimeRanges times) throws SqlFailure, InterruptedException {
     List<Instant> cuts = new ArrayList<>();
     for (TableDescription source : List.of(columns.staging(), columns.target())) {
-      db.slices(source, times, db.count(source, times), SLICE_ROWS)
+      db.counts()
+          .slices(source, times, db.counts().count(source, times), SLICE_ROWS)
           .forEach(slice -> cuts.add(slice.start()));
     }
     return times.cutAt(cuts.stream().sorted().toList());
@@ -97,7 +98,7 @@ record RowComparison(StagingSql db, StagedColumns columns, NewRows rows, RowSet 
 
   /** No slice divides the rows of one timestamp, however many. Their checksum needs no memory. */
   private boolean isLargeAndEqual(TimeRanges slice) throws SqlFailure, InterruptedException {
-    if (db.countVisibleNow(columns.target(), slice) <= 2 * SLICE_ROWS) {
+    if (db.counts().countVisibleNow(columns.target(), slice) <= 2 * SLICE_ROWS) {
       return false;
     }
     String sum =

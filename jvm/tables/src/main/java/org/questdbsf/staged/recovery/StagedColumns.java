@@ -244,7 +244,7 @@ final class StagedColumns {
                   types.get(0),
                   NewRows.columnSql(sources.get(column)),
                   rows.stagingFromClause(staging, TimeRanges.all()));
-      if (!NUMBERS.containsAll(types) || db.countFrom(changed) > 0) {
+      if (!NUMBERS.containsAll(types) || db.counts().countFrom(changed) > 0) {
         return Optional.of(column);
       }
     }

@@ -118,7 +118,8 @@ final class SurvivorRecovery {
       compare();
       // Before the drop, the target itself has the rows that the server has lost.
       if (!areAllStaged
-          && (wasDropped || db.count(table, claim.rewritten()) != claim.rowCountBefore())) {
+          && (wasDropped
+              || db.counts().count(table, claim.rewritten()) != claim.rowCountBefore())) {
         return unchanged(Gap.Cause.lostRows());
       }
       if (staged.stream().noneMatch(this::takesRows)) {
@@ -360,7 +361,7 @@ final class SurvivorRecovery {
         "%s WHERE %s = 1 AND %s"
             .formatted(
                 comparison.staged(TimeRanges.all()), StagedColumns.SURVIVES, removed.sql(table));
-    return db.countFrom(matching) == 0;
+    return db.counts().countFrom(matching) == 0;
   }
 
   /**
@@ -455,7 +456,7 @@ final class SurvivorRecovery {
     }
     long inserted = 0;
     for (SurvivorOrder.Round round : order.rounds(claim.rows(), part)) {
-      if (db.count(table, part) != inserted) {
+      if (db.counts().count(table, part) != inserted) {
         return false;
       }
       copy.sendFrom(round.from());

@@ -192,7 +192,7 @@ public final class Sweep {
     }
     // A former target may hold rows of other writers, also in detached partitions.
     boolean isReplacedOrEmpty =
-        replaced.equals(TimeRanges.all()) || db.count(table, TimeRanges.all()) == 0;
+        replaced.equals(TimeRanges.all()) || db.counts().count(table, TimeRanges.all()) == 0;
     return isReplacedOrEmpty && db.detached(name).isEmpty();
   }
 }

@@ -224,7 +224,7 @@ record Takeover(
    */
   private void restoreIntoAlteredTable(Claim claim, TableDescription table, String renamedClaim)
       throws SqlFailure, InterruptedException {
-    if (claim.rows().count() == 0 || db.count(table, claim.times()) > 0) {
+    if (claim.rows().count() == 0 || db.counts().count(table, claim.times()) > 0) {
       return;
     }
     Claim rewrite =
@@ -243,7 +243,7 @@ record Takeover(
   private void restoreAndCleanUp(Claim claim, TableDescription table, String renamedClaim)
       throws SqlFailure, InterruptedException {
     RowCopy copy = new RowCopy(db, claim.rows(), table, renamedClaim);
-    long rowsNow = db.count(table, claim.times());
+    long rowsNow = db.counts().count(table, claim.times());
     if (rowsNow == 0) {
       fillEmptyRanges(copy, claim.times());
       dropTemporaryTablesIfRefilled(claim, table, copy);
@@ -260,7 +260,9 @@ record Takeover(
       throws SqlFailure, InterruptedException {
     boolean isApplied = db.awaitApplied(table.name());
     boolean isRefilled =
-        isApplied && copy.copiedAllRows(RowSet.of(claim.times()), db.count(table, claim.times()));
+        isApplied
+            && copy.copiedAllRows(
+                RowSet.of(claim.times()), db.counts().count(table, claim.times()));
     if (isRefilled) {
       db.dropWithRecordedTypes(deadWrite.backup());
       db.dropWithRecordedTypes(deadWrite.staging());
@@ -280,7 +282,7 @@ record Takeover(
       throws SqlFailure, InterruptedException {
     TableDescription table = copy.destination();
     for (TimeRanges part : copy.rows().parts(times)) {
-      if (db.count(table, part) == 0) {
+      if (db.counts().count(table, part) == 0) {
         warnings.accept(
             new Warning(
                 WarningCode.OVERWRITE_RECOVERED,

@@ -134,7 +134,7 @@ public final class UnfinishedRewrite {
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, host, ServerTables.TIMEOUT_MILLIS);
     for (Begun write : begunWrites(db, table)) {
-      if (db.count(db.require(other), write.claim.rewritten()) > 0) {
+      if (db.counts().count(db.require(other), write.claim.rewritten()) > 0) {
         return true;
       }
     }
@@ -147,7 +147,7 @@ public final class UnfinishedRewrite {
     boolean wereLeftOut = claim.rowCountBefore() == SurvivorRecovery.DROPPED;
     try {
       if (!wereLeftOut
-          && (db.countVisibleNow(table, claim.times()) == claim.rowCountBefore()
+          && (db.counts().countVisibleNow(table, claim.times()) == claim.rowCountBefore()
               || !lacksNewRows(db, table, claim))) {
         return Optional.empty();
       }
@@ -180,6 +180,7 @@ public final class UnfinishedRewrite {
     }
     List<TimeRanges> times =
         db
+            .counts()
             .spans(
                 staging, claim.rows().stagingFromClause(staging, claim.times()), PartitionUnit.DAY)
             .stream()
@@ -197,7 +198,8 @@ public final class UnfinishedRewrite {
     for (TimeRanges time : List.of(times.get(0), times.get(times.size() - 1))) {
       String staged =
           "SELECT %s FROM %s".formatted(count, claim.rows().stagingFromClause(staging, time));
-      if (db.countVisibleNow(table, time) < (Long) db.readAfterReplay(staged).get(0).get(0)) {
+      if (db.counts().countVisibleNow(table, time)
+          < (Long) db.readAfterReplay(staged).get(0).get(0)) {
         return true;
       }
     }

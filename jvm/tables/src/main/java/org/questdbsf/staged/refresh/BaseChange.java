@@ -6,6 +6,7 @@ import java.util.List;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.refresh.Views.Change;
 import org.questdbsf.staged.server.Partitions;
+import org.questdbsf.staged.server.RowCounts;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
@@ -85,14 +86,14 @@ public record BaseChange(
   TimeRanges reachAfter(Partitions table) throws SqlFailure, InterruptedException {
     StagingSql db = table.db();
     TimeRanges window = times().hull().or(table.cutBy(times().hull()));
-    List<StagingSql.Span> spans =
+    List<RowCounts.Span> spans =
         new ArrayList<>(table.spansOf(removed.othersIn(window, table.table())));
     if (newRows != null && !added.isEmpty()) {
-      spans.addAll(db.spans(table.table(), newRows, table.grain()));
+      spans.addAll(db.counts().spans(table.table(), newRows, table.grain()));
     }
     TimeRanges rows = KeptRows.firstToLastRow(db, table.table()).and(table.filled()).minus(window);
     TimeRanges partitions = rows;
-    for (StagingSql.Span span : spans) {
+    for (RowCounts.Span span : spans) {
       rows = rows.or(TimeRanges.of(span.first(), span.last().plus(1, ChronoUnit.MICROS)));
       partitions = partitions.or(table.partitionAt(span.first()));
     }

@@ -26,8 +26,8 @@ record KeptRows(StagingSql db, MaterializedView view) {
   static TimeRanges firstToLastRow(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     db.requireApplied(table.name());
-    Optional<Instant> first = db.timeOfRow(table, TimeRanges.all(), /* row= */ 0);
-    Optional<Instant> last = db.newest(table, TimeRanges.all());
+    Optional<Instant> first = db.counts().timeOfRow(table, TimeRanges.all(), /* row= */ 0);
+    Optional<Instant> last = db.counts().newest(table, TimeRanges.all());
     if (first.isEmpty() || last.isEmpty()) {
       return TimeRanges.none();
     }

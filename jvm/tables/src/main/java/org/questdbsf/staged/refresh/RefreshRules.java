@@ -318,7 +318,8 @@ final class RefreshRules {
     TimeRanges filled = partitions.filled();
     if (!filled.isEmpty()) {
       TimeRanges staying = partitions.partitionAt(filled.start()).minus(change.times());
-      watchedForExpiry = db.count(partitions.table(), staying) == 0 ? TimeRanges.none() : staying;
+      watchedForExpiry =
+          db.counts().count(partitions.table(), staying) == 0 ? TimeRanges.none() : staying;
     }
     return filled;
   }
@@ -346,7 +347,7 @@ final class RefreshRules {
     boolean hasExpired =
         !allowed.lifts(VIEW_HISTORY_LOST)
             && !watchedForExpiry.isEmpty()
-            && db.count(db.require(table), watchedForExpiry) == 0;
+            && db.counts().count(db.require(table), watchedForExpiry) == 0;
     return hasExpired ? Optional.of(HAS_HISTORY) : Optional.empty();
   }
 

@@ -11,6 +11,7 @@ import java.util.Optional;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.staged.server.RowCounts;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.BucketLength;
@@ -49,7 +50,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
 
   /** The last bucket with rows that begins before a time; none if there is no such bucket. */
   TimeRanges lastBefore(Instant time) throws SqlFailure, InterruptedException {
-    Optional<Instant> start = db.newest(view, TimeRanges.of(null, time));
+    Optional<Instant> start = db.counts().newest(view, TimeRanges.of(null, time));
     return start.map(this::at).orElse(TimeRanges.none());
   }
 
@@ -76,7 +77,7 @@ record ViewBuckets(StagingSql db, TableDescription view, String sql) {
     List<TimeRanges> buckets = new ArrayList<>();
     for (TimeRanges piece : searched.pieces()) {
       String from = statement("%s s WHERE ", view.name()) + piece.sql(view);
-      for (StagingSql.Span span : db.spans(view, from, grain)) {
+      for (RowCounts.Span span : db.counts().spans(view, from, grain)) {
         buckets.addAll(List.of(at(span.first()), at(span.last())));
       }
     }

@@ -69,7 +69,8 @@ record ViewHistory(
   private boolean exists(TimeRanges searched, TimeRanges ignored)
       throws SqlFailure, InterruptedException {
     SortedSet<Instant> bucketsToCompare = new TreeSet<>();
-    Instant firstRow = db.timeOfRow(base, TimeRanges.all(), /* row= */ 0).orElse(Instant.EPOCH);
+    Instant firstRow =
+        db.counts().timeOfRow(base, TimeRanges.all(), /* row= */ 0).orElse(Instant.EPOCH);
     for (TimeRanges bucket : buckets().outermost(searched, partitions().grain())) {
       Instant bucketStart = bucket.start();
       if (ignored.overlaps(bucket)) {
@@ -87,8 +88,11 @@ record ViewHistory(
     TimeRanges last =
         firstPartition.isEmpty()
             ? firstPartition
-            : db.newest(viewTable, firstPartition).map(buckets()::at).orElse(TimeRanges.none());
-    if (!last.isEmpty() && !ignored.overlaps(last) && db.count(base, last) == 0) {
+            : db.counts()
+                .newest(viewTable, firstPartition)
+                .map(buckets()::at)
+                .orElse(TimeRanges.none());
+    if (!last.isEmpty() && !ignored.overlaps(last) && db.counts().count(base, last) == 0) {
       bucketsToCompare.add(last.start());
     }
     if (bucketsToCompare.size() > MAX_COMPARED) {
@@ -160,7 +164,7 @@ record ViewHistory(
   /** Whether the view has rows for these times that are older than its REFRESH LIMIT. */
   boolean hasFrozenRowsIn(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges frozen = times.and(ViewBuckets.frozen(view));
-    return !frozen.isEmpty() && db.count(viewTable, buckets().toWholeBuckets(frozen)) > 0;
+    return !frozen.isEmpty() && db.counts().count(viewTable, buckets().toWholeBuckets(frozen)) > 0;
   }
 
   /**
@@ -181,7 +185,7 @@ record ViewHistory(
     // A bucket may begin in the deleted times, and have source rows after them.
     for (TimeRanges range : kept.ranges()) {
       TimeRanges cut = buckets().lastBefore(range.start());
-      if (ViewBuckets.frozen(view).covers(cut) && db.count(base, cut.and(range)) > 0) {
+      if (ViewBuckets.frozen(view).covers(cut) && db.counts().count(base, cut.and(range)) > 0) {
         return true;
       }
     }
@@ -233,7 +237,7 @@ record ViewHistory(
       // Without a TTL, only a storage policy expires partitions. Assume one if there can be any.
       return db.release().mayHavePolicies();
     }
-    Instant newest = db.newest(base, TimeRanges.all()).orElse(baseStart);
+    Instant newest = db.counts().newest(base, TimeRanges.all()).orElse(baseStart);
     TimeRanges pastTtl = partitions().expired(newest);
     return pastTtl.contains(baseStart.minusNanos(1));
   }

@@ -56,7 +56,9 @@ public final class DayRules {
    * but a Hive table keeps the days that get no new rows.
    */
   public void checkStatic() throws SqlFailure, InterruptedException {
-    long rows = db.count(table, TimeRanges.union(newRows.stream().map(days::dayOf).toList()).not());
+    long rows =
+        db.counts()
+            .count(table, TimeRanges.union(newRows.stream().map(days::dayOf).toList()).not());
     if (rows > 0) {
       throw Obstacle.of(
               ErrorCode.CONFIG_MISSING,
@@ -103,7 +105,7 @@ public final class DayRules {
   /** The user may take the table for unpartitioned, in which case Spark keeps no old row. */
   private void requireColumnCannotMatter(TimeRanges times, long removed)
       throws SqlFailure, InterruptedException {
-    long kept = db.count(table, times.not());
+    long kept = db.counts().count(table, times.not());
     if (kept == 0) {
       return;
     }
@@ -131,7 +133,7 @@ public final class DayRules {
     TimeRanges inUtc =
         TimeRanges.union(
             newRows.stream().map(row -> TimeRanges.of(grain.start(row), grain.end(row))).toList());
-    long rows = db.count(table, RowSet.of(times.minus(inUtc), values));
+    long rows = db.counts().count(table, RowSet.of(times.minus(inUtc), values));
     if (rows == 0) {
       return;
     }
@@ -176,14 +178,14 @@ public final class DayRules {
       return;
     }
     TimeRanges kept = meant(unit).minus(times);
-    long rows = db.count(table, RowSet.of(kept, values));
+    long rows = db.counts().count(table, RowSet.of(kept, values));
     if (rows == 0) {
       return;
     }
     String example =
         values != null
             ? ""
-            : db.newest(table, kept).map(time -> ", such as " + dateOf(time)).orElse("");
+            : db.counts().newest(table, kept).map(time -> ", such as " + dateOf(time)).orElse("");
     ErrorCode code = ErrorCode.DYNAMIC_OVERWRITE_KEEPS_DAYS;
     throw Obstacle.of(
             code,

@@ -45,7 +45,7 @@ public record DynamicMode(StagingSql db, TableDescription table, ZoneId zone) {
    * @param from the new rows, as a FROM clause
    */
   public List<Instant> outline(String from) throws SqlFailure, InterruptedException {
-    return db.spans(table, from, new Partitions(db, table).grain()).stream()
+    return db.counts().spans(table, from, new Partitions(db, table).grain()).stream()
         .flatMap(span -> Stream.of(span.first(), span.last()))
         .sorted()
         .toList();

@@ -123,7 +123,7 @@ public final class LostUpdateCheck {
     }
     boolean areTooMany =
         countsBeforeRead.rows() > MAX_CHECKSUMMED_ROWS
-            && db.count(table, read) > MAX_CHECKSUMMED_ROWS;
+            && db.counts().count(table, read) > MAX_CHECKSUMMED_ROWS;
     checksums =
         Checksums.of(db, table, areTooMany ? read.within(newestTimes()) : read, PartitionUnit.HOUR);
     if (!cachedReads.isEmpty() && wasWritten(table.name())) {
@@ -161,9 +161,10 @@ public final class LostUpdateCheck {
   /** The part of the read times that has their newest rows, up to the limit. */
   private TimeRanges newestTimes() throws SqlFailure, InterruptedException {
     TimeRanges read = readRanges.shortened();
-    long rowsToSkip = db.count(table, read) - MAX_CHECKSUMMED_ROWS;
+    long rowsToSkip = db.counts().count(table, read) - MAX_CHECKSUMMED_ROWS;
     // A null bound leaves the range open on that side.
-    Instant from = rowsToSkip > 0 ? db.timeOfRow(table, read, rowsToSkip).orElse(null) : null;
+    Instant from =
+        rowsToSkip > 0 ? db.counts().timeOfRow(table, read, rowsToSkip).orElse(null) : null;
     return readRanges.and(TimeRanges.of(from, null));
   }
 
@@ -202,7 +203,7 @@ public final class LostUpdateCheck {
       return false;
     }
     boolean logShowsWrites =
-        db.countFrom(WalMetadata.writesAfter(name, lastTransactionBeforeRead())) > 0;
+        db.counts().countFrom(WalMetadata.writesAfter(name, lastTransactionBeforeRead())) > 0;
     // The server deletes old parts of the log. If one is missing, a write must be assumed.
     return logShowsWrites || !db.logStillContains(name, lastTransactionBeforeRead());
   }

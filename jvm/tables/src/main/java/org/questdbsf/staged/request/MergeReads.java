@@ -47,7 +47,8 @@ public final class MergeReads {
       throws SqlFailure, InterruptedException {
     if (isOfMatches && checks.isEmpty() && cachedReads.isEmpty() && !read.times().isEmpty()) {
       TableDescription table = target.table();
-      long rows = atStart.rows() <= BeforeImage.FEW_ROWS ? atStart.rows() : db.count(table, read);
+      long rows =
+          atStart.rows() <= BeforeImage.FEW_ROWS ? atStart.rows() : db.counts().count(table, read);
       if (BeforeImage.fits(table, rows)) {
         ReadMark mark = ReadMark.of(db, ReadMark.PREFIX, table, read.times(), names);
         image = BeforeImage.of(mark, table, read, rows);

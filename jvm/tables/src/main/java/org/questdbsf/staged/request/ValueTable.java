@@ -41,7 +41,7 @@ public record ValueTable(StagingSql db, StagedRequest request) {
       }
       db.requireApplied(name());
       // NOT IN would match the rows of a lost value.
-      long stored = db.countFrom(statement("(SELECT DISTINCT list, v FROM %s)", name()));
+      long stored = db.counts().countFrom(statement("(SELECT DISTINCT list, v FROM %s)", name()));
       long listed = lists().stream().mapToLong(List::size).sum();
       if (stored != listed) {
         throw Obstacle.of(

@@ -174,7 +174,7 @@ public final class WrittenPartitions {
     } else if (byDays) {
       RowSet atAnyTime =
           RowSet.of(TimeRanges.all(), values.filter(values.matching(outlines.keySet())));
-      long kept = days.db().count(days.table(), atAnyTime) - removed;
+      long kept = days.db().counts().count(days.table(), atAnyTime) - removed;
       if (kept > 0) {
         throw Obstacle.of(
                 code,

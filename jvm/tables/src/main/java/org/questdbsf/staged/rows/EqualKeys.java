@@ -36,8 +36,9 @@ public record EqualKeys(String version, boolean keepsIdentical) {
     if (version != null && keys.staging().columnType(version).isEmpty()) {
       return; // it has ordered the rows, but is not stored
     }
-    long count = keys.db().count(keys.staging(), times);
-    for (TimeRanges slice : keys.db().slices(keys.staging(), times, count, KeyCover.SLICE_ROWS)) {
+    long count = keys.db().counts().count(keys.staging(), times);
+    for (TimeRanges slice :
+        keys.db().counts().slices(keys.staging(), times, count, KeyCover.SLICE_ROWS)) {
       if (keys.mayRepeatIn(slice)) {
         check(keys, slice, /* hashPrefix= */ "");
       }

@@ -22,7 +22,7 @@ record FinishedTable(TableDescription definition, Map<TimeRanges, Long> rowCount
       throws SqlFailure, InterruptedException {
     if (definition.ttl().isEmpty()) {
       TimeRanges all = TimeRanges.all();
-      return new FinishedTable(definition, Map.of(all, db.count(table, all)));
+      return new FinishedTable(definition, Map.of(all, db.counts().count(table, all)));
     }
     Map<TimeRanges, Long> counts = new HashMap<>(new Partitions(db, table).rowCounts());
     counts.keySet().removeIf(expired::overlaps);
@@ -39,7 +39,7 @@ record FinishedTable(TableDescription definition, Map<TimeRanges, Long> rowCount
       return false;
     }
     if (now.ttl().isEmpty()) {
-      return db.count(now, TimeRanges.all()) >= rows();
+      return db.counts().count(now, TimeRanges.all()) >= rows();
     }
     Map<TimeRanges, Long> found = new Partitions(db, now).rowCounts();
     // Asked after the counts, because the TTL removes more as time passes.

@@ -53,11 +53,13 @@ public record KeyCover(
     if (rows.count() < old || needsSeveralTransactions || rows.restamped()) {
       return false;
     }
-    List<TimeRanges> slices = db.slices(staging, oldRows.times(), rows.count(), SLICE_ROWS);
+    List<TimeRanges> slices =
+        db.counts().slices(staging, oldRows.times(), rows.count(), SLICE_ROWS);
     return Slices.allMatch(
         slices,
         slice -> {
-          long oldInSlice = slices.size() == 1 ? old : db.count(table, oldRows.within(slice));
+          long oldInSlice =
+              slices.size() == 1 ? old : db.counts().count(table, oldRows.within(slice));
           return oldInSlice == 0
               || (!isTooLarge(slice)
                   && count(sharedKeys(oldRows.within(slice), values)) == oldInSlice);
@@ -78,8 +80,8 @@ public record KeyCover(
   /** How many different keys of these old rows the new rows have too. */
   long countSharedKeys(RowSet oldRows) throws SqlFailure, InterruptedException {
     return Slices.sum(
-        db.slices(staging, oldRows.times(), rows.count(), SLICE_ROWS),
-        slice -> db.countFrom(sharedKeys(oldRows.within(slice), NewRows::columnSql)));
+        db.counts().slices(staging, oldRows.times(), rows.count(), SLICE_ROWS),
+        slice -> db.counts().countFrom(sharedKeys(oldRows.within(slice), NewRows::columnSql)));
   }
 
   /** Whether the new rows, which are all in these times, are known to have different keys. */
@@ -92,17 +94,19 @@ public record KeyCover(
     // A "restamped" row was resent and got a second timestamp from the server, so two slices could
     // both count it.
     List<TimeRanges> slices =
-        rows.restamped() ? List.of(times) : db.slices(staging, times, rows.count(), SLICE_ROWS);
+        rows.restamped()
+            ? List.of(times)
+            : db.counts().slices(staging, times, rows.count(), SLICE_ROWS);
     return Slices.sum(slices, this::fewestKeys);
   }
 
   /** As {@link #countAllKeys}, at any cost. */
   public long countAllKeysExactly(TimeRanges times) throws SqlFailure, InterruptedException {
     if (rows.restamped()) {
-      return db.countFrom(distinctKeys(times, NewRows::columnSql));
+      return db.counts().countFrom(distinctKeys(times, NewRows::columnSql));
     }
     return Slices.sum(
-        db.slices(staging, times, rows.count(), SLICE_ROWS),
+        db.counts().slices(staging, times, rows.count(), SLICE_ROWS),
         slice -> countKeysExactly(rows.stagingFromClause(table, slice)));
   }
 
@@ -112,23 +116,25 @@ public record KeyCover(
     KeyCover own = new KeyCover(db, table, table, NewRows.none(table.name()));
     TimeRanges times = stored.times();
     return Slices.sum(
-        db.slices(table, times, db.count(table, times), SLICE_ROWS),
+        db.counts().slices(table, times, db.counts().count(table, times), SLICE_ROWS),
         slice -> {
           String from = own.rows.stagingFromClause(table, stored.within(slice));
           // A row that a feed adds between the two counts must not look like a duplicate.
-          return Math.max(0, db.countFrom(from) - own.countKeysExactly(from));
+          return Math.max(0, db.counts().countFrom(from) - own.countKeysExactly(from));
         });
   }
 
   private long countKeysExactly(String from) throws SqlFailure, InterruptedException {
     long counted = count(firstOfEachKey(from));
-    return counted == UNCOUNTED ? db.countFrom(distinctKeys(from, NewRows::columnSql)) : counted;
+    return counted == UNCOUNTED
+        ? db.counts().countFrom(distinctKeys(from, NewRows::columnSql))
+        : counted;
   }
 
   /** False if the new rows of one slice are known to have different keys. */
   boolean mayRepeatIn(TimeRanges slice) throws SqlFailure, InterruptedException {
     String from = rows.stagingFromClause(table, slice);
-    return rows.restamped() || count(firstOfEachKey(from)) < db.countFrom(from);
+    return rows.restamped() || count(firstOfEachKey(from)) < db.counts().countFrom(from);
   }
 
   private long fewestKeys(TimeRanges slice) throws SqlFailure, InterruptedException {
@@ -138,8 +144,9 @@ public record KeyCover(
     }
     // At least one row stays for each timestamp.
     String time = NewRows.columnSql(table.designated().orElseThrow());
-    return db.countFrom(
-        "(SELECT DISTINCT %s FROM %s)".formatted(time, rows.stagingFromClause(table, slice)));
+    return db.counts()
+        .countFrom(
+            "(SELECT DISTINCT %s FROM %s)".formatted(time, rows.stagingFromClause(table, slice)));
   }
 
   /**
@@ -148,7 +155,7 @@ public record KeyCover(
    */
   public boolean keepsApart(TimeRanges times, UnaryOperator<String> values)
       throws SqlFailure, InterruptedException {
-    for (TimeRanges slice : db.slices(staging, times, rows.count(), SLICE_ROWS)) {
+    for (TimeRanges slice : db.counts().slices(staging, times, rows.count(), SLICE_ROWS)) {
       long staged = countKeys(slice);
       if (staged == UNCOUNTED || countKeys(slice, values) != staged) {
         return false;
@@ -203,7 +210,7 @@ public record KeyCover(
   }
 
   private boolean isTooLarge(TimeRanges slice) throws SqlFailure, InterruptedException {
-    return rows.count() > MAX_SLICE_ROWS && db.count(staging, slice) > MAX_SLICE_ROWS;
+    return rows.count() > MAX_SLICE_ROWS && db.counts().count(staging, slice) > MAX_SLICE_ROWS;
   }
 
   /**
@@ -212,7 +219,7 @@ public record KeyCover(
    */
   private long count(String from) throws SqlFailure, InterruptedException {
     try {
-      return db.countFrom(from);
+      return db.counts().countFrom(from);
     } catch (SqlFailure e) {
       if (e.serverMessage() == null || e.isTableMissing()) {
         throw e;

@@ -59,13 +59,13 @@ public record KeyWinners(
               + "(%s)".formatted(list(staging.dedupKeys(), Sql::identifier)));
     }
     KeyCover keys = new KeyCover(db, table, staging, rows);
-    long count = db.count(staging, times);
-    for (TimeRanges slice : db.slices(staging, times, count, KeyCover.SLICE_ROWS)) {
+    long count = db.counts().count(staging, times);
+    for (TimeRanges slice : db.counts().slices(staging, times, count, KeyCover.SLICE_ROWS)) {
       if (keys.mayRepeatIn(slice)) {
         copyWinners(slice, keepsFirst, /* hashPrefix= */ "");
       }
     }
-    if (db.count(staging, times) != count) {
+    if (db.counts().count(staging, times) != count) {
       throw Obstacle.of("the server did not merge the staged rows with equal keys (see its log)");
     }
   }

@@ -29,7 +29,7 @@ public record MatchedRows(KeyCover keys, TimeRanges span, List<TimeRanges> slice
   public static MatchedRows of(KeyCover keys, TimeRanges span)
       throws SqlFailure, InterruptedException {
     List<TimeRanges> slices =
-        keys.db().slices(keys.staging(), span, keys.rows().count(), KeyCover.SLICE_ROWS);
+        keys.db().counts().slices(keys.staging(), span, keys.rows().count(), KeyCover.SLICE_ROWS);
     String listed = slices.size() == 1 ? ReplacedRows.listedTimes(keys, span) : "";
     return new MatchedRows(keys, span, slices, listed);
   }

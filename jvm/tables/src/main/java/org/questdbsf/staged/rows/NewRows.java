@@ -132,7 +132,7 @@ public record NewRows(
       throws SqlFailure, InterruptedException {
     long sum = 0;
     for (TimeRanges piece : times.pieces()) {
-      sum += db.countFrom(stagingFromClause(table, piece));
+      sum += db.counts().countFrom(stagingFromClause(table, piece));
     }
     return sum;
   }
@@ -176,7 +176,7 @@ public record NewRows(
    */
   public boolean areAllStillStaged(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
-    return db.countFrom(stagingFromClause(table, expired.not())) >= count;
+    return db.counts().countFrom(stagingFromClause(table, expired.not())) >= count;
   }
 
   /** Whether these rows are known to equal those of another write in some columns. */
@@ -202,7 +202,7 @@ public record NewRows(
       throws SqlFailure, InterruptedException {
     try {
       TableDescription source = db.require(staging);
-      for (TimeRanges slice : db.slices(source, times, count, KeyCover.SLICE_ROWS)) {
+      for (TimeRanges slice : db.counts().slices(source, times, count, KeyCover.SLICE_ROWS)) {
         // The server holds the second query's rows in memory.
         String present =
             "(SELECT %1$s h FROM %2$s s WHERE %3$s INTERSECT SELECT %1$s h FROM %4$s)"
@@ -211,7 +211,7 @@ public record NewRows(
                     identifier(table.name()),
                     slice.sql(table),
                     stagingFromClause(table, slice));
-        if (db.countFrom(present) > 0) {
+        if (db.counts().countFrom(present) > 0) {
           return true;
         }
       }

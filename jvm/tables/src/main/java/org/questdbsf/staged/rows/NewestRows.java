@@ -58,7 +58,7 @@ public final class NewestRows {
 
   /** Counts the outdated rows, as of the transactions that the server has applied. */
   public long countOutdated() throws SqlFailure, InterruptedException {
-    return keys.db().countFrom(outdated());
+    return keys.db().counts().countFrom(outdated());
   }
 
   /** The SQL after FROM for the newest row of each key, with the alias {@code s}. */

@@ -49,7 +49,8 @@ public record RowChecks(
     }
     long unmatched = 0;
     for (TimeRanges piece : times.and(span).pieces()) {
-      unmatched += db.countFrom(rows.stagingFromClause(staging, replaced.othersIn(piece, staging)));
+      unmatched +=
+          db.counts().countFrom(rows.stagingFromClause(staging, replaced.othersIn(piece, staging)));
     }
     if (unmatched > 0) {
       throw Obstacle.of(
@@ -143,7 +144,7 @@ public record RowChecks(
     if (into.ttl().isEmpty() || span.isEmpty()) {
       return;
     }
-    Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
+    Instant newest = db.counts().newest(into, replaced.not()).orElse(Instant.EPOCH);
     Instant spanEndExclusive = span.end();
     Instant newestStaged = spanEndExclusive.minusNanos(1);
     TimeRanges expired =

@@ -67,7 +67,7 @@ public record RowCopy(
   /** How many rows {@link #sendExceptKeysIn} would copy. */
   public long countExceptKeysIn(TimeRanges times, TimeRanges occupied)
       throws SqlFailure, InterruptedException {
-    return db.countFrom(exceptKeysIn(times, occupied));
+    return db.counts().countFrom(exceptKeysIn(times, occupied));
   }
 
   private boolean mayMergeRows() {
@@ -133,7 +133,7 @@ public record RowCopy(
 
   private boolean hasArrivedAfterAll(RowSet part) throws SqlFailure, InterruptedException {
     db.awaitInsertsFrom(rows.staging()); // an insert goes on when its client is gone
-    long found = db.count(destination, part);
+    long found = db.counts().count(destination, part);
     return found != 0 && found == countStaged(part.times());
   }
 
@@ -175,7 +175,8 @@ public record RowCopy(
     List<TimeRanges> parts = mayMergeRows() ? rows.parts(live) : List.of(live);
     boolean isCounted = parts.size() == 1 && !expired.overlaps(region.times());
     for (TimeRanges part : parts) {
-      if ((isCounted ? found : db.count(destination, region.within(part))) < fewestRows(part)) {
+      if ((isCounted ? found : db.counts().count(destination, region.within(part)))
+          < fewestRows(part)) {
         return false;
       }
     }

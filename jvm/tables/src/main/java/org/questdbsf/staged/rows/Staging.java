@@ -258,7 +258,7 @@ public final class Staging {
   }
 
   private long count(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
-    return db.countFrom(rows.stagingFromClause(asFilled, times));
+    return db.counts().countFrom(rows.stagingFromClause(asFilled, times));
   }
 
   /** A dropped row may be staged all the same, if a server has stored it and then rejected it. */
@@ -337,7 +337,10 @@ public final class Staging {
   private List<Instant> cuts(long rows, long bytes) throws SqlFailure, InterruptedException {
     long transactions = bytes / TRANSACTION_BYTES + 1;
     long step = rows / transactions + 1;
-    return db.slices(asFilled, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
+    return db.counts().slices(asFilled, span, rows, step).stream()
+        .skip(1)
+        .map(TimeRanges::start)
+        .toList();
   }
 
   /** Rejects a write that would remove so many old rows, if its input was wholly blank. */
@@ -499,7 +502,7 @@ public final class Staging {
     }
     db.requireApplied(stagingName);
     asFilled = db.repeatIfServerCrashed(identifier(stagingName), () -> db.require(stagingName));
-    long count = db.count(asFilled, TimeRanges.all());
+    long count = db.counts().count(asFilled, TimeRanges.all());
     requireIntact(asFilled);
     return new NewRows(stagingName, ALL_ATTEMPTS, /* restamped= */ false, count, rows.cuts());
   }

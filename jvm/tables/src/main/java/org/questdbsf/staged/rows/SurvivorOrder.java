@@ -88,11 +88,11 @@ public record SurvivorOrder(
 
   /** Empty if the rounds would cost too much. */
   private List<Long> findCuts(TimeRanges times) throws SqlFailure, InterruptedException {
-    long rows = db.count(staging, times);
+    long rows = db.counts().count(staging, times);
     long partitions = new Partitions(db, staging).withRows(Numbering.survivorsIn(times)).size();
     long most = Math.min(MAX_ROUNDS - 1, MAX_REWRITTEN_ROWS / (rows + partitions * PARTITION_ROWS));
     Set<Long> found = new TreeSet<>();
-    for (TimeRanges slice : db.slices(staging, times, rows, SORTED_ROWS)) {
+    for (TimeRanges slice : db.counts().slices(staging, times, rows, SORTED_ROWS)) {
       Optional<List<Long>> more = descents(slice);
       more.ifPresent(found::addAll);
       if (more.isEmpty() || found.size() > most) {
@@ -144,7 +144,7 @@ public record SurvivorOrder(
             .formatted(rows.stagingFromClause(staging, times), Numbering.COLUMN));
     List<Round> rounds = new ArrayList<>();
     for (String from : selections) {
-      rounds.add(new Round(from, db.countFrom(from)));
+      rounds.add(new Round(from, db.counts().countFrom(from)));
     }
     return rounds.stream().filter(round -> round.rows() > 0).toList();
   }

@@ -44,7 +44,8 @@ public record Checksums(
                 + " sum(cast(concat('0x', %s) AS long256)) FROM ")
             .formatted(unit.stride(), identifier(table.designated().orElseThrow()), hash(table));
     Map<Instant, BigInteger> sums = new HashMap<>();
-    for (TimeRanges slice : db.slices(table, times, db.count(table, times), SLICE_ROWS)) {
+    for (TimeRanges slice :
+        db.counts().slices(table, times, db.counts().count(table, times), SLICE_ROWS)) {
       for (List<Object> row : db.readAfterReplay(query + rows.within(slice).from(table))) {
         BigInteger count = BigInteger.valueOf((Long) row.get(1)).shiftLeft(COUNT_SHIFT);
         BigInteger hashes = new BigInteger(((String) row.get(2)).substring("0x".length()), 16);

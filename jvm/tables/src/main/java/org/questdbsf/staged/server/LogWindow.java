@@ -56,7 +56,7 @@ public final class LogWindow {
         throws SqlFailure, InterruptedException {
       long first = db.transactionCount(table.name());
       for (int attempt = 1; ; attempt++) {
-        long rows = db.count(table, TimeRanges.all());
+        long rows = db.counts().count(table, TimeRanges.all());
         long merged = 0;
         if (!table.dedupKeys().isEmpty()) {
           merged = db.mergedRows(table.name());
@@ -188,7 +188,7 @@ public final class LogWindow {
       readings.add(last);
       List<Entry> log = readWritesUpTo(last);
       boolean logIsWhole = db.logStillContains(table.name(), start);
-      long rowsInTimes = db.count(table, ours.watched());
+      long rowsInTimes = db.counts().count(table, ours.watched());
       WindowVerdict verdict =
           new WindowVerdict(
               ours,

@@ -74,7 +74,7 @@ public record Partitions(StagingSql db, TableDescription table) {
     if (table.ttl().isEmpty()) {
       return TimeRanges.none();
     }
-    Optional<Instant> newest = db.newest(table, TimeRanges.all());
+    Optional<Instant> newest = db.counts().newest(table, TimeRanges.all());
     return newest.isEmpty() ? TimeRanges.none() : expired(newest.get());
   }
 
@@ -142,7 +142,7 @@ public record Partitions(StagingSql db, TableDescription table) {
 
   /** Whether the rows of these times share a partition with other rows. */
   public boolean wouldRemoveOtherRows(TimeRanges times) throws SqlFailure, InterruptedException {
-    return db.count(table, partitionsToRemove(times).minus(times)) > 0;
+    return db.counts().count(table, partitionsToRemove(times).minus(times)) > 0;
   }
 
   /**
@@ -151,7 +151,7 @@ public record Partitions(StagingSql db, TableDescription table) {
    */
   public TimeRanges spansIn(TimeRanges partitions) throws SqlFailure, InterruptedException {
     SortedMap<Instant, TimeRanges> found = new TreeMap<>(Comparator.reverseOrder());
-    for (StagingSql.Span span : spansOf(RowSet.of(partitions))) {
+    for (RowCounts.Span span : spansOf(RowSet.of(partitions))) {
       TimeRanges partition = partitionAt(span.first());
       found.merge(
           partition.start(),
@@ -171,14 +171,14 @@ public record Partitions(StagingSql db, TableDescription table) {
   }
 
   /** The first and the last of these rows in each {@link #grain}. */
-  public List<StagingSql.Span> spansOf(RowSet rows) throws SqlFailure, InterruptedException {
+  public List<RowCounts.Span> spansOf(RowSet rows) throws SqlFailure, InterruptedException {
     if (rows.times().isEmpty()) {
       return List.of();
     }
     db.requireApplied(table.name());
-    List<StagingSql.Span> spans = new ArrayList<>();
+    List<RowCounts.Span> spans = new ArrayList<>();
     for (TimeRanges piece : rows.times().pieces()) {
-      spans.addAll(db.spans(table, rows.within(piece).from(table), grain()));
+      spans.addAll(db.counts().spans(table, rows.within(piece).from(table), grain()));
     }
     return spans;
   }

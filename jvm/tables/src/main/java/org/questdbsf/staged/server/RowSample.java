@@ -65,12 +65,13 @@ public record RowSample(TableDescription table, String hash, List<List<Object>> 
     for (Map.Entry<Long, Long> count : counts.entrySet()) {
       long time = count.getKey();
       TimeRanges at = TimeRanges.of(TimeRanges.time(time, table), TimeRanges.time(time + 1, table));
-      if (db.count(table, at) < count.getValue()) {
+      if (db.counts().count(table, at) < count.getValue()) {
         return true;
       }
       left +=
-          db.countFrom(
-              "(%s) WHERE sampled_hash IN (%s)".formatted(select(table, hash, at), hashes));
+          db.counts()
+              .countFrom(
+                  "(%s) WHERE sampled_hash IN (%s)".formatted(select(table, hash, at), hashes));
     }
     return left == 0;
   }

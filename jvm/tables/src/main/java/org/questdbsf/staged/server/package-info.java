@@ -3,7 +3,7 @@
  *
  * <ul>
  *   <li>{@link org.questdbsf.staged.server.StagingSql} runs the statements, and {@code LogFloors}
- *       keeps the statements from tables that a crash has put back.
+ *       keeps the statements from tables that a crash has put back. {@code RowCounts} counts rows.
  *   <li>{@code TimeRanges} is a set of times, which {@code Partitions} maps to whole partitions. A
  *       {@code RowSet} narrows it by a {@code RowFilter}. {@code ParquetFormat} converts partitions
  *       back.

@@ -61,7 +61,9 @@ final class RecordTrials {
       RecordedTypes.forget(server, successor);
       box.db().requireApplied(box.name("types"));
       Expect.equal(
-          "the recorded types after their removal", 0L, box.db().countFrom(box.name("types")));
+          "the recorded types after their removal",
+          0L,
+          box.db().counts().countFrom(box.name("types")));
     }
     if (problem.isPresent()) {
       throw new NotOffered(

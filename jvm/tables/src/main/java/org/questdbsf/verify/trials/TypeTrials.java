@@ -119,7 +119,9 @@ final class TypeTrials {
       box.drain(sender);
       TimeRanges now = TimeRanges.of(before.minusSeconds(1), before.plusSeconds(120));
       Expect.equal(
-          "the rows with the server's time", 1L, box.db().count(box.db().require(table), now));
+          "the rows with the server's time",
+          1L,
+          box.db().counts().count(box.db().require(table), now));
     }
   }
 

@@ -227,7 +227,7 @@ final class WriteTrials {
     Expect.equal(
         "the rows with an unchanged string",
         (long) rows.size(),
-        box.db().countFrom(table + " WHERE note = " + Sql.literal(note)));
+        box.db().counts().countFrom(table + " WHERE note = " + Sql.literal(note)));
   }
 
   private static void cutConnection(Sandbox box) throws SqlFailure, InterruptedException {
