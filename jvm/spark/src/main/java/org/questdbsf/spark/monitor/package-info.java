@@ -3,9 +3,9 @@
  * monitor.state}.
  *
  * <p>To add a metric, declare it in {@code report.SfMetric}, and run {@code make reference}. Count
- * it in {@code write.lane.Lane} for a sender, in {@code report.TaskReport.Output} for a task, or
- * with {@code DriverState.counted} on the driver. To show it in the SQL tab, add it to {@code
- * report.SfCustomMetrics}.
+ * it in {@code SenderCounters} and {@code Lane.addTo} for a sender, in {@code SfDataWriter.counts}
+ * and {@code TaskReport.Output} for a task, or with {@code DriverState.counted} on the driver. To
+ * show it in the SQL tab, give it a label, and add it to {@code report.SfCustomMetrics}.
  *
  * <p>{@link org.questdbsf.spark.monitor.QueryRegistry} with its {@code DriverLoop} is the way to
  * the state. A write reports through its {@code WriteRun}, and waits out an outage in the {@code
