@@ -99,6 +99,12 @@ public final class ExactAppend {
   public long run() throws InterruptedException {
     try {
       isStaged = !rows.fitTransaction();
+      // At a distance, a query during the turn outdates the connection's lookup, and so costs two
+      // round trips. Only a plain append has no other reason to wait there.
+      if (!isStaged && key.stream() == null) {
+        MarkerTables.countAhead(
+            sql, settings.endpoints(), pending.stream().map(Part::table).toList());
+      }
       transaction = rows.begin(!isStaged);
       takeTurns();
     } catch (SfException | InterruptedException e) {

@@ -61,6 +61,7 @@ public final class MarkerTables {
   private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int MAX_COUNTS = 10_000;
+  private static final long AHEAD_MILLIS = 2_000;
   private static final long FENCE_MILLIS = 30_000;
   private static final StatementCount UNKNOWN_COUNT = new StatementCount(-1, 0, 0);
 
@@ -76,6 +77,29 @@ public final class MarkerTables {
   private static final class Known {
     final Map<String, Counted> counts = Collections.synchronizedMap(new LruMap<>(MAX_COUNTS));
     volatile Prepared prepared;
+
+    static Known of(SqlOverHttp sql, Endpoint host) {
+      return sql.server().host(host).part(Known.class, Known::new);
+    }
+
+    /** The recent counts, or else new ones, among which a missing table has none. */
+    Map<String, StatementCount> counts(SqlOverHttp sql, Endpoint host, List<String> tables)
+        throws SqlFailure, InterruptedException {
+      long now = sql.context().clock().nanoTime();
+      Map<String, StatementCount> recent = new HashMap<>();
+      for (String table : tables) {
+        Counted last = counts.get(table);
+        if (last != null && now - last.at < COUNT_NANOS) {
+          recent.put(table, last.count);
+        }
+      }
+      if (recent.size() == tables.size()) {
+        return recent;
+      }
+      Map<String, StatementCount> found = StatementCount.baseline(sql, host, tables);
+      found.forEach((table, count) -> counts.put(table, new Counted(count, now)));
+      return found;
+    }
   }
 
   private final StagingSql db;
@@ -85,7 +109,7 @@ public final class MarkerTables {
   /** Creates the tables if they may be missing, and drops outdated temporary tables. */
   MarkerTables(StagingSql db) throws SqlFailure, InterruptedException {
     this.db = db;
-    this.known = db.sql().server().host(db.host()).part(Known.class, Known::new);
+    this.known = Known.of(db.sql(), db.host());
     this.prepared = known.prepared;
     if (prepared == null || db.clock().nanoTime() - prepared.at > REFRESH_NANOS) {
       prepare();
@@ -99,12 +123,22 @@ public final class MarkerTables {
   }
 
   /**
-   * Counts a table's statements ahead of a commit. At the commit, that round trip would outdate the
-   * connection's lookup of the table, and so cost another.
+   * Reads the {@link #counts} of those of the tables that exist, on the first host that is known to
+   * have marker tables. A failure is left to the commit, which then asks again.
    */
-  public static void countAhead(SqlOverHttp sql, Endpoint host, String table)
-      throws SqlFailure, InterruptedException {
-    new MarkerTables(new StagingSql(sql, host, FENCE_MILLIS)).counts(List.of(Names.fold(table)));
+  static void countAhead(SqlOverHttp sql, List<Endpoint> hosts, List<String> tables)
+      throws InterruptedException {
+    for (Endpoint host : hosts) {
+      Known known = Known.of(sql, host);
+      if (known.prepared != null) {
+        try {
+          known.counts(sql.within(AHEAD_MILLIS), host, tables);
+        } catch (SqlFailure e) {
+          LOG.debug("Cannot count the statements on {} yet: {}", host, e.describe());
+        }
+        return;
+      }
+    }
   }
 
   /** Whether the login lacks a permission, or has never been able to run SQL. */
@@ -259,21 +293,8 @@ public final class MarkerTables {
    * rows.
    */
   Map<String, StatementCount> counts(List<String> tables) throws SqlFailure, InterruptedException {
-    long now = db.clock().nanoTime();
-    Map<String, StatementCount> counts = new HashMap<>();
-    for (String table : tables) {
-      Counted last = known.counts.get(table);
-      if (last != null && now - last.at < COUNT_NANOS) {
-        counts.put(table, last.count);
-      }
-    }
-    if (counts.size() < tables.size()) {
-      Map<String, StatementCount> found = StatementCount.baseline(db.sql(), db.host(), tables);
-      for (String table : tables) {
-        counts.put(table, found.getOrDefault(table, UNKNOWN_COUNT));
-        known.counts.put(table, new Counted(counts.get(table), now));
-      }
-    }
+    Map<String, StatementCount> counts = known.counts(db.sql(), db.host(), tables);
+    tables.forEach(table -> counts.putIfAbsent(table, UNKNOWN_COUNT));
     return counts;
   }
 

@@ -46,19 +46,4 @@ final class MarkerCheck {
       LOG.debug("Cannot prepare the marker tables yet.", e);
     }
   }
-
-  /**
-   * Reads what the markers of a batch write will say about its table. Call it after the start's own
-   * changes to the table. Any failure is left to the commit.
-   */
-  static void countAhead(SfOptions options, SqlOverHttp sql, Endpoint host, TableDescription table)
-      throws InterruptedException {
-    try {
-      if (table.dedupKeys().isEmpty() && ExactWrites.apply(options)) {
-        MarkerTables.countAhead(sql, host, table.name());
-      }
-    } catch (SqlFailure e) {
-      LOG.debug("Cannot count the table's statements yet.", e);
-    }
-  }
 }

@@ -344,9 +344,6 @@ public final class StartCheck {
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();
     }
-    if (reach == Reach.CREATE && target.admitted() != null && !staged && !streaming) {
-      MarkerCheck.countAhead(options, target.sql(), target.server(), target.admitted());
-    }
   }
 
   /** Within {@link #alsoCheck}: whether the table is about to be created, and no option says so. */

@@ -71,6 +71,15 @@ class RepeatedWritesTest extends ExactFixture {
     assertEquals(List.of(), temporaryTables(""));
   }
 
+  @Test
+  void aStatementWhileTheTasksRunLeavesTheMarkerAsProof() throws Exception {
+    ExactWrite first = write(HELD).task(ROWS);
+    server.sql("TRUNCATE TABLE " + table);
+    commit(first, firstRun(), 0, FOREACH_BATCH, 7);
+    assertEquals(OTHERS.size(), foreach(newRun(), 7, OTHERS));
+    assertRows(ROWS);
+  }
+
   @ParameterizedTest
   @MethodSource("org.questdbsf.spark.write.commit.ExactCommitTest#faults")
   void restartSettlesTheCommitOfDeadDriver(Fault fault, long share) throws Exception {
