@@ -42,9 +42,10 @@ public record FrameRefusal(Retryability retryability, String advice, boolean ofE
               Category.INTERNAL_ERROR,
               "failed to create table update details for: ",
               permanent(
-                  "The target is a view, or a missing table that the server cannot create"
-                      + " (line.auto.create.new.tables is off, or a table or column name is"
-                      + " invalid). Create the table, or write to another one.")),
+                  "The table is missing, and the server cannot create it:"
+                      + " line.auto.create.new.tables or line.auto.create.new.columns is off, or a"
+                      + " table or column name is invalid. Create the table, or correct the"
+                      + " name.")),
           new Known(
               Category.SCHEMA_MISMATCH,
               "cannot modify ",

@@ -74,7 +74,7 @@ class KnownRefusalsTest {
       delimiter = '|',
       textBlock =
           """
-          6 | failed to create table update details for: t | The target is a view
+          6 | failed to create table update details for: t | The table is missing
           3 | cannot insert into non-WAL table: t          | SET TYPE WAL
           3 | new columns not allowed [table=t, column=w]  | line.auto.create.new.columns
           3 | invalid column name [table=t, column=a.b]    | Rename the column
@@ -110,7 +110,7 @@ class KnownRefusalsTest {
       Senders.publish(sender, "t", 0, 1);
       SfException end = thrown(sender);
       assertEquals(ErrorCode.POISON_FRAME, end.code());
-      assertNames(end.getMessage(), "view");
+      assertNames(end.getMessage(), "cannot create");
       assertEquals(3, script.connections.size());
       Senders.assertCloseAbandons(sender);
     }

@@ -30,7 +30,7 @@ class FrameRefusalTest {
           5 | invalid magic bytes
           5 | table name too long: 200 bytes (max 127)
           5 | delta symbol dictionary size exceeds limit: 1000001
-          6 | failed to create table update details for: vw
+          6 | failed to create table update details for: a/b
           8 | replica access is read-only
           9 | designated timestamp before 1970-01-01 is not allowed
           9 | designated timestamp beyond 9999-12-31 is not allowed
@@ -119,11 +119,11 @@ class FrameRefusalTest {
 
   @Test
   void adviceFollowsTheServersMessage() {
-    FrameRefusal view =
-        FrameRefusal.of(Category.INTERNAL_ERROR, "failed to create table update details for: v");
-    String told = view.explain("failed to create table update details for: v");
+    FrameRefusal missing =
+        FrameRefusal.of(Category.INTERNAL_ERROR, "failed to create table update details for: t");
+    String told = missing.explain("failed to create table update details for: t");
     assertTrue(
-        told.startsWith("failed to create table update details for: v. The target is a view"));
+        told.startsWith("failed to create table update details for: t. The table is missing"));
     assertEquals("no", FrameRefusal.of(Category.WRITE_ERROR, "no").explain("no"));
   }
 }

@@ -366,8 +366,8 @@ public class Conditions {
     }
 
     /**
-     * A server refuses a negative number for a designated time, and the JIT of some misreads the
-     * smallest BYTE and SHORT.
+     * A server refuses a negative number for a designated time, and the JIT of QuestDB 9.3 misreads
+     * the smallest BYTE and SHORT.
      */
     private boolean canWrite(BigInteger stored) {
       return designated ? stored.signum() >= 0 : type.hasNull() || !stored.equals(min);
@@ -513,7 +513,7 @@ public class Conditions {
       super(column);
     }
 
-    /** A server misses the null CHARs of a Parquet partition. */
+    /** QuestDB 9.3 misses the null CHARs of a Parquet partition. */
     @Override
     public Translation isNull() {
       return type.type() == QwpType.CHAR ? DECLINED : super.isNull();
