@@ -70,6 +70,11 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
     return number >= 10_004_000;
   }
 
+  /** Whether a late row is known to make it compute a live view again for all keys. */
+  public boolean repairsLiveViewsByTime() {
+    return number > 0 && number < 10_003_000;
+  }
+
   /** Whether it treats a table as missing for a login that has no grant on it, as 4.1 does. */
   public boolean hidesTables() {
     return mayHavePolicies && number >= 10_001_000;
