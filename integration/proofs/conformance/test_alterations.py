@@ -185,7 +185,7 @@ DENIALS = {
     "current_data_id": "audit",
     "table_partitions": "lookups",
     "query_activity": "recovery",
-    "live_views": "delete",
+    "live_views": "view-refresh",
     "SHOW PARAMETERS": "limits",
     "SHOW CREATE TABLE": "overwrite",
     "CREATE TABLE": "writes",

@@ -48,8 +48,10 @@ enum ServerFunction {
       "Reads of views and queries need it"),
   LIVE_VIEWS(
       "live_views()",
-      "SELECT view_name, base_table_name FROM live_views() LIMIT 1",
-      "Overwrites need it to find a table's live views"),
+      "SELECT view_name, base_table_name, view_status, invalidation_reason, view_sql,"
+          + " last_processed_seqtxn, lag_seqtxn, lag_micros, flush_every_interval,"
+          + " flush_every_interval_unit, view_lower_bound_timestamp FROM live_views() LIMIT 1",
+      "Reads of live views, and changes of their tables, need it"),
   ACTIVITY(
       "query_activity()",
       "SELECT query_id, query FROM query_activity() LIMIT 1",

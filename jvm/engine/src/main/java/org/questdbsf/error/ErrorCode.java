@@ -221,7 +221,7 @@ public enum ErrorCode {
       "Name the time range in `replaceWhere`. With `allow`, the other days keep their rows."),
 
   VIEW_HISTORY_LOST(
-      "A materialized view could follow a statement only by losing aggregates of rows that have"
+      "A view could follow a statement only by losing its results for rows that have"
           + " expired, or a TTL is shorter than a view's buckets.",
       "Limit the statement to later times, or allow this code to give up the history. See"
           + " `views.md`."),

@@ -277,7 +277,7 @@ public enum WarningCode {
   // Materialized views
   VIEW_INVALID(
       Kind.RISK,
-      "A materialized view is invalid, could not be refreshed, or was left to the user.",
+      "A materialized or live view is invalid, could not be refreshed, or was left to the user.",
       "Run the statements in the message. See `views.md`."),
   VIEW_ROWS_LOST(
       Kind.LOSS,

@@ -347,10 +347,12 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   public boolean dropTable(Identifier table) {
     Optional<TableDescription> found = find(table);
     if (found.isPresent()) {
-      execute("DROP TABLE %s", raised(() -> CatalogTable.changeable(found.get())).name());
+      String stored = raised(() -> CatalogTable.changeable(found.get())).name();
+      Runnable warnOfViews = guardViews("DROP TABLE " + Sql.identifier(stored));
+      execute("DROP TABLE %s", stored);
       cached.uncache(SparkSession.active(), found.get().name(), null);
       RecordedTypes.forget(options.server(), found.get());
-      options.warnOfStoppedViews(found.get().name());
+      warnOfViews.run();
     }
     return found.isPresent();
   }
@@ -371,12 +373,20 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       throw new TableAlreadyExistsException(to);
     }
     String names = Sql.identifier(found.name()) + " TO " + Sql.identifier(target);
-    SqlSettings.around(name(), () -> raised(() -> options.guardViews("RENAME TABLE " + names)));
+    guardViews("RENAME TABLE " + names);
     execute("RENAME TABLE %s TO %s", found.name(), target);
     RecordedTypes.renameTable(options.server(), found, target);
     cached.uncache(SparkSession.active(), found.name(), null);
     cached.uncache(SparkSession.active(), target, null); // SQL may have dropped such a table
     options.warnOfStoppedViews(found.name(), target);
+  }
+
+  private Runnable guardViews(String statement) {
+    try {
+      return options.guardViews(statement);
+    } catch (SfException e) {
+      throw SqlSettings.withStatements(name(), SinkException.of(e));
+    }
   }
 
   /** Spark passes the new name as it was written. Without a schema, the table stays in its own. */

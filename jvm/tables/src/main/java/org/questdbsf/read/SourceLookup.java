@@ -114,7 +114,7 @@ public final class SourceLookup {
     return new SourceLookup(source, sql, host).current(waits);
   }
 
-  /** As {@link #current}, for a scan that waits: it also waits for materialized views. */
+  /** As {@link #current}, for a scan that waits: it also waits for materialized and live views. */
   public static Current refreshed(ReadSource source, SourceWait views)
       throws SqlFailure, InterruptedException {
     return new SourceLookup(source, views.sql(), views.host()).current(true, views);
@@ -155,7 +155,7 @@ public final class SourceLookup {
       Map<String, Long> floors = behind.awaitApplied(sql, host);
       return new Current(current(false).state(), floors, behind.bases());
     }
-    if (views != null && state.table().kind() == TableDescription.Kind.MATERIALIZED_VIEW) {
+    if (views != null && state.table().kind() != TableDescription.Kind.TABLE) {
       Set<String> bases = views.await(List.of(key));
       Current now = current(waits);
       return new Current(now.state(), now.floors(), bases);

@@ -27,8 +27,8 @@ public final class SourceTables {
           + WalMetadata.positionsSql("%1$s")
           + " UNION ALL SELECT table_name, null, -1L, -1L FROM tables() WHERE strpos(table_name, '"
           + SwapNames.STAGING
-          + "') > 0 UNION ALL SELECT table_name, null, -2L, -2L FROM tables() WHERE table_type ="
-          + " 'M' AND lower(table_name) IN %1$s";
+          + "') > 0 UNION ALL SELECT table_name, null, -2L, -2L FROM tables() WHERE table_type IN"
+          + " ('M', 'L') AND lower(table_name) IN %1$s";
 
   private static final int MAX_LIST_CHARS = 100_000;
 
@@ -48,7 +48,7 @@ public final class SourceTables {
   /** The lower-case names of all temporary tables of staged writes. */
   private final Set<String> temporary = new TreeSet<>();
 
-  /** The materialized views among the names. */
+  /** The materialized and live views among the names. */
   private final Set<String> materialized = new TreeSet<>();
 
   private Set<String> bases = Set.of();
@@ -117,7 +117,7 @@ public final class SourceTables {
     return queries.values();
   }
 
-  /** The materialized views among the {@link #names}. */
+  /** The materialized and live views among the {@link #names}. */
   public Set<String> materialized() {
     return materialized;
   }

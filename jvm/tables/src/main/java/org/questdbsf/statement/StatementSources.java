@@ -141,8 +141,7 @@ final class StatementSources {
       warnings.accept(
           new Warning(
               WarningCode.CHANGES_PENDING,
-              "Materialized view '%s' is not current, so its copy lacks the latest changes."
-                  .formatted(view.name())));
+              "%s is not current, so its copy lacks the latest changes.".formatted(view.title())));
     }
   }
 

@@ -16,7 +16,7 @@ import org.questdbsf.views.RequestedRefresh;
 import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewStops;
 
-/** Follows what one statement does to materialized views. */
+/** Follows what one statement does to materialized and live views. */
 final class StatementViews {
   /** The clauses of ALTER that can stop a view. RESUME WAL may apply one of the others. */
   private static final Set<String> STOPPING =
@@ -29,6 +29,7 @@ final class StatementViews {
   private final Consumer<Warning> warnings;
   private RequestedRefresh refresh;
   private List<Runnable> refreshes = List.of();
+  private boolean concernsNoView;
 
   StatementViews(StatementText statement, Consumer<Warning> warnings) {
     this.statement = statement;
@@ -56,11 +57,16 @@ final class StatementViews {
   /** Call this just before any statement is sent; see {@link ViewGuard}. */
   void check(SqlOverHttp sql, Endpoint host, Allowed allowed)
       throws SqlFailure, InterruptedException {
-    refreshes = new ViewGuard(statement, sql, host, allowed, warnings).check(changed());
+    ViewGuard guard = new ViewGuard(statement, sql, host, allowed, warnings);
+    refreshes = guard.check(changed());
+    concernsNoView = guard.hasRuledOutViews(changed());
   }
 
   /** Call this when the tables have applied the statement. Never fails. */
   void after(SqlOverHttp sql, Endpoint host, boolean waits) {
+    if (concernsNoView) {
+      return;
+    }
     ViewStops stops = new ViewStops(sql, host, warnings);
     if (refresh != null) {
       stops.afterRefresh(refresh);

@@ -2,6 +2,7 @@ package org.questdbsf.statement;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -23,8 +24,11 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.sqltext.StoredQuery;
+import org.questdbsf.sqltext.WindowQuery;
 import org.questdbsf.staged.refresh.BaseChange;
+import org.questdbsf.staged.refresh.LiveViewRules;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.refresh.Views.Change;
 import org.questdbsf.staged.server.Partitions;
@@ -33,18 +37,26 @@ import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.BucketLength;
+import org.questdbsf.views.KnownViews;
 import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ShortTtl;
 import org.questdbsf.views.ViewList;
+import org.questdbsf.views.ViewStops;
 
 /**
- * Rejects a statement in QuestDB's SQL that would leave a materialized view wrong. It describes the
- * statement to {@link Views}, which applies the same rule as to an overwrite.
+ * Rejects a statement in QuestDB's SQL that would leave a materialized or live view wrong. It
+ * describes the statement to {@link Views}, which applies the same rule as to an overwrite.
  */
 public final class ViewGuard {
   private static final Pattern TTL = Pattern.compile("set\\sttl (\\d{1,9}) ?([hdwmy])[a-z]*");
   private static final Pattern COLUMN_CHANGE =
       Pattern.compile("(drop|rename) column .*|alter column .* type .*");
+  private static final Pattern NEW_METADATA =
+      Pattern.compile("(add|alter|rename|dedup\\w*|drop\\scolumn|set\\s(ttl|param|format))\\s.*");
+
+  /** The catalog looks a table up just before it alters it, which also counts the views. */
+  private static final Duration RECENT_LOOKUP = Duration.ofSeconds(1);
+
   private static final Pattern TYPE = Pattern.compile(".* type (\\w+(?: \\( [^)]* \\))?).*");
   private static final Map<String, ChronoUnit> UNITS =
       Map.of(
@@ -59,6 +71,8 @@ public final class ViewGuard {
   private final StagingSql db;
   private final Allowed allowed;
   private final Consumer<Warning> warnings;
+
+  private ViewList listed; // null until a check needs it
 
   ViewGuard(
       StatementText statement,
@@ -96,14 +110,18 @@ public final class ViewGuard {
     try {
       if (names.isEmpty()) {
         return refreshes;
-      } else if (statement.beginsWith("create", "materialized", "view")) {
+      }
+      for (String name : names) {
+        checkLiveViews(name);
+      }
+      if (statement.beginsWith("create", "materialized", "view")) {
         checkNewView(names.get(0));
       } else if (statement.beginsWith("rename", "table")) {
         checkRename(names.get(0));
       } else if (statement.isAlter() && ttl.matches()) {
         if (!allowed.lifts(ErrorCode.VIEW_HISTORY_LOST)) {
           long count = Long.parseLong(ttl.group(1));
-          ShortTtl.checkTtl(db.sql(), db.host(), names.get(0), count, UNITS.get(ttl.group(2)));
+          ShortTtl.checkTtl(views(), names.get(0), count, UNITS.get(ttl.group(2)));
         }
       } else if (changesStoredRows()) {
         for (String table : names) {
@@ -116,6 +134,76 @@ public final class ViewGuard {
       }
     }
     return refreshes;
+  }
+
+  /** Whether a check has found that the statement concerns no view. */
+  boolean hasRuledOutViews(List<String> names) {
+    return listed != null && !ViewStops.mayConcern(listed, names);
+  }
+
+  private ViewList views() throws SqlFailure, InterruptedException {
+    listed = listed == null ? ViewList.ifAllowed(db.sql(), db.host()) : listed;
+    return listed;
+  }
+
+  /** Rejects what stops a live view for good, or what it ignores. A removal has its own rules. */
+  private void checkLiveViews(String name) throws SqlFailure, InterruptedException {
+    String words = String.join(" ", statement.outerNames());
+    boolean altersView = statement.beginsWith("alter", "materialized");
+    if (words.matches("(?s)drop (table|materialized view) .*")) {
+      leave(name, views().liveOver(name), "it would stop without its base");
+    } else if (words.matches("(?s)refresh .* full")) {
+      leave(name, views().liveOver(name), "it would stop at a full refresh");
+    } else if (!statement.isAlter()) {
+      return;
+    } else if (clause.matches("rebase .*|set type bypass .*")) {
+      leave(name, views().liveOver(name), "it would stop without the table's WAL");
+    } else if (clause.startsWith("attach ") || (altersView && clause.startsWith("drop part"))) {
+      leave(name, views().liveOn(name), "it ignores changes of whole partitions");
+    } else if (COLUMN_CHANGE.matcher(clause).matches()) {
+      for (String column : changedColumns()) {
+        List<MaterializedView> readers =
+            views().liveOn(name).stream()
+                .filter(view -> new WindowQuery(view.sql()).mayRead(column))
+                .toList();
+        leave(name, readers, "it reads column '%s', and would stop".formatted(column));
+      }
+    }
+    if (statement.isAlter() && NEW_METADATA.matcher(clause).matches()) {
+      checkLiveHistory(name);
+    }
+  }
+
+  /** Before 10.3, the first late row after any change of a table's definition rebuilds the view. */
+  private void checkLiveHistory(String name) throws SqlFailure, InterruptedException {
+    if (listed == null && (clause.startsWith("add ") || clause.startsWith("dedup"))) {
+      long since = db.clock().nanoTime() - RECENT_LOOKUP.toNanos();
+      listed = KnownViews.unlessUnrelated(db.sql(), db.host(), Names.fold(name), since);
+    }
+    for (MaterializedView view : views().liveOn(name)) {
+      LiveViewRules rules = LiveViewRules.of(db, view); // its lookup also shows the release
+      if (db.release().number() == 0 || db.release().repairsLiveViewsByTime()) {
+        rules.requireNoHistoryIn(
+            TimeRanges.all(), "at a later write, once the table's definition has changed", allowed);
+      }
+    }
+  }
+
+  private void leave(String table, List<MaterializedView> views, String why) {
+    if (!views.isEmpty() && !allowed.lifts(ErrorCode.VIEW_LEFT_STALE)) {
+      throw Views.cannotFollow(table, views.get(0).title(), why);
+    }
+  }
+
+  private List<String> clauseWords() {
+    return statement.clause().stream().map(word -> word.replaceAll("^['\"`]|['\"`]$", "")).toList();
+  }
+
+  private List<String> changedColumns() {
+    List<String> words = clauseWords();
+    return words.subList(2, words.get(0).equals("drop") ? words.size() : 3).stream()
+        .filter(word -> !word.matches("[,;]"))
+        .toList();
   }
 
   private void checkNewView(String name) throws SqlFailure, InterruptedException {
@@ -145,12 +233,9 @@ public final class ViewGuard {
   }
 
   private void checkRename(String table) throws SqlFailure, InterruptedException {
-    for (MaterializedView view : ViewList.ifAllowed(db.sql(), db.host()).over(table)) {
-      if (!view.isInvalid() && !allowed.lifts(ErrorCode.VIEW_LEFT_STALE)) {
-        throw Views.cannotFollow(
-            table, "Materialized view '%s'".formatted(view.name()), "its query has the old name");
-      }
-    }
+    List<MaterializedView> valid =
+        views().over(table).stream().filter(view -> !view.isInvalid()).toList();
+    leave(table, valid, "its query has the old name");
   }
 
   private boolean changesStoredRows() {
@@ -162,15 +247,14 @@ public final class ViewGuard {
   }
 
   private Optional<Runnable> checkChange(String name) throws SqlFailure, InterruptedException {
-    ViewList all = ViewList.ifAllowed(db.sql(), db.host());
-    boolean hasViews =
-        !all.over(name).isEmpty()
-            || !all.joining(name).isEmpty()
-            || !Views.live(db, name).orElse(List.of()).isEmpty();
+    boolean hasViews = !views().over(name).isEmpty() || !views().joining(name).isEmpty();
     TableDescription table = hasViews ? db.find(name).orElse(null) : null;
     BaseChange change = table == null ? null : describe(table);
     if (change == null) {
       return Optional.empty();
+    }
+    if (statement.isUpdate()) {
+      leave(name, views().liveOn(name), "it would stop. Use Spark's UPDATE, which is an upsert");
     }
     if (table.suspended()) {
       if (!allowed.lifts(ErrorCode.VIEW_LEFT_STALE)) {
@@ -256,8 +340,7 @@ public final class ViewGuard {
 
   /** A query of the table with its future columns. A WAL table changes one at a time. */
   private String columnsAfter(TableDescription table) {
-    List<String> words =
-        statement.clause().stream().map(word -> word.replaceAll("^['\"`]|['\"`]$", "")).toList();
+    List<String> words = clauseWords();
     Matcher type = TYPE.matcher(String.join(" ", statement.normalized()));
     List<String> columns = new ArrayList<>();
     for (String name : table.columns().keySet()) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Status;
@@ -25,8 +26,8 @@ import org.questdbsf.runtime.Wait;
 import org.questdbsf.views.Lag.Cause;
 
 /**
- * Waits until tables and materialized views show what the server had acknowledged when the wait
- * began. An instance serves one wait.
+ * Waits until tables and views show what the server had acknowledged when the wait began. An
+ * instance serves one wait.
  *
  * <p>Each name gets a <i>goal</i>: the transaction of its own WAL that it must apply. A table's
  * goal is the end of its WAL at the first look, so a live feed does not prolong the wait. A view
@@ -35,10 +36,15 @@ import org.questdbsf.views.Lag.Cause;
  * repeats this step. If the user may not see a view's base, the goal of that base is what it had
  * applied at the first look.
  *
+ * <p>A live view shows how far it has come only at a flush, so the wait lasts until then.
+ *
  * <p>Nothing is awaited that cannot arrive by itself; see {@link Cause}.
  */
 public final class CatchUp {
   private static final Pattern DEFERRED = Pattern.compile("(?s)^[^(]*\\bDEFERRED\\b");
+
+  /** A late row makes the server flush a live view ahead of time, which gets so long to show. */
+  private static final long EARLY_FLUSH_MILLIS = 2_000;
 
   private final SqlOverHttp sql;
   private final Endpoint host;
@@ -53,13 +59,14 @@ public final class CatchUp {
   /** How far each awaited name has come, at the last look. A change is progress. */
   private Map<String, List<Long>> pending = Map.of();
 
+  private Wait time; // since the last progress
   private ViewList views;
   private Map<String, Status> logs;
 
   /**
    * Prepares a wait.
    *
-   * @param views a new listing, or {@link ViewList#none} if no name is a materialized view
+   * @param views a new listing, or {@link ViewList#none} if no name is a view that stores rows
    * @param names those without a WAL are ignored
    */
   public CatchUp(SqlOverHttp sql, Endpoint host, ViewList views, Collection<String> names) {
@@ -80,7 +87,7 @@ public final class CatchUp {
     if (wanted.isEmpty()) {
       return List.of();
     }
-    Wait time = Wait.doubling(sql.context().clock(), 5, 100);
+    time = Wait.doubling(sql.context().clock(), 5, 100);
     WalWait wait = WalWait.untilStalled(time);
     wait.poll(
         lookAndConfirm(wait),
@@ -89,7 +96,7 @@ public final class CatchUp {
           return lookAndConfirm(wait);
         },
         behind -> behind.isEmpty() || patience.isOver(behind, time));
-    pending.keySet().forEach(name -> lags.putIfAbsent(name, slow(name)));
+    pending.keySet().forEach(name -> add(slow(name)));
     return List.copyOf(lags.values());
   }
 
@@ -111,19 +118,21 @@ public final class CatchUp {
   /**
    * Lists the views again, and returns whether one must be awaited from the start. A full refresh
    * empties a view through its WAL, so that goal may have been reached after an outdated listing.
+   * And a live view can pass a transaction of its base that later makes it invalid.
    */
   private boolean relist() throws SqlFailure, InterruptedException {
     List<MaterializedView> earlier = views.withBases(wanted);
     views = earlier.isEmpty() ? views : ViewList.of(sql, host);
-    boolean isAnyEmptied = false;
+    boolean isAnyInDoubt = false;
     for (MaterializedView old : earlier) {
-      if (views.find(old.name()).filter(now -> now.appliedTxn() < old.appliedTxn()).isPresent()) {
+      MaterializedView now = views.find(old.name()).orElse(old);
+      if (now.appliedTxn() < old.appliedTxn() || (now.isInvalid() && !old.isInvalid())) {
         goals.remove(Names.fold(old.name()));
         reached.remove(Names.fold(old.name()));
-        isAnyEmptied = true;
+        isAnyInDoubt = true;
       }
     }
-    return isAnyEmptied;
+    return isAnyInDoubt;
   }
 
   /** The WALs are read after the views, so a view's WAL has the refresh that the listing shows. */
@@ -133,7 +142,7 @@ public final class CatchUp {
     logs = WalMetadata.statusOfSome(sql, host, all);
     pending = new LinkedHashMap<>();
     for (MaterializedView view : views.withBases(wanted)) {
-      if (view.isInvalid() && !lags.containsKey(Names.fold(view.name()))) {
+      if (view.isInvalid() && !hasFailed(Names.fold(view.name()))) {
         lag(view.name(), Cause.INVALID, ViewRestart.warning(sql, host, view).message());
       }
     }
@@ -150,7 +159,7 @@ public final class CatchUp {
   private boolean isSettled(String name, List<String> path)
       throws SqlFailure, InterruptedException {
     Status log = logs.get(name);
-    boolean isGivenUp = lags.containsKey(name) && !goals.containsKey(name);
+    boolean isGivenUp = hasFailed(name) && !goals.containsKey(name);
     if (log == null || reached.contains(name) || isGivenUp || path.contains(name)) {
       return true;
     }
@@ -163,14 +172,20 @@ public final class CatchUp {
     }
     if (log.suspended()) {
       goals.remove(name);
-      lag(log.table(), Cause.SUSPENDED, suspended(log.table(), view != null));
+      lag(log.table(), Cause.SUSPENDED, view == null ? suspended(log.table()) : suspended(view));
       return true;
     }
     // A view's own WAL moves with a feed, so only a refresh that is due counts as progress.
     boolean awaitsBase = !isRefreshed && pending.containsKey(Names.fold(view.base()));
-    pending.put(
-        name,
-        awaitsBase ? List.of() : List.of(log.applied(), view == null ? 0 : view.appliedTxn()));
+    long untilFlush = !isRefreshed && view.isLive() ? view.live().millisUntilFlush() : 0;
+    boolean isFarOff = untilFlush > ServerTables.TIMEOUT_MILLIS;
+    if (isFarOff && !awaitsBase && time.millis() >= EARLY_FLUSH_MILLIS) {
+      lag(view.name(), Cause.NOT_FLUSHED, notFlushed(view));
+      return true;
+    }
+    long refreshed = view == null ? 0 : view.appliedTxn();
+    long countdown = isFarOff ? 0 : untilFlush; // progress, but only toward a flush that is awaited
+    pending.put(name, awaitsBase ? List.of() : List.of(log.applied(), refreshed, countdown));
     return false;
   }
 
@@ -181,7 +196,7 @@ public final class CatchUp {
     if (!view.immediate() || isDeferred(view)) {
       if (views.withBases(List.of(view.name())).stream().anyMatch(this::isBehindBase)) {
         if (logs.get(Names.fold(view.name())).suspended()) {
-          lag(view.name(), Cause.SUSPENDED, suspended(view.name(), true));
+          lag(view.name(), Cause.SUSPENDED, suspended(view));
         } else {
           lag(view.name(), Cause.NOT_DUE, notDue(view));
         }
@@ -214,7 +229,7 @@ public final class CatchUp {
 
   /** Such a view has no first refresh until its base changes. Only its definition tells. */
   private boolean isDeferred(MaterializedView view) throws SqlFailure, InterruptedException {
-    if (view.appliedTxn() >= 0 || view.lastStart() != null) {
+    if (view.isLive() || view.appliedTxn() >= 0 || view.lastStart() != null) {
       return false;
     }
     if (!deferred.containsKey(view.name())) {
@@ -238,7 +253,18 @@ public final class CatchUp {
   }
 
   private void lag(String name, Cause cause, String message) {
-    lags.putIfAbsent(Names.fold(name), new Lag(name, cause, message));
+    add(new Lag(name, cause, message));
+  }
+
+  /** Keeps the first cause, except that a lag by design must not hide another. */
+  private void add(Lag lag) {
+    if (!hasFailed(Names.fold(lag.name()))) {
+      lags.put(Names.fold(lag.name()), lag);
+    }
+  }
+
+  private boolean hasFailed(String name) {
+    return lags.containsKey(name) && lags.get(name).cause() != Cause.NOT_DUE;
   }
 
   private Lag slow(String name) {
@@ -257,7 +283,17 @@ public final class CatchUp {
     return new Lag(table, Cause.SLOW, message);
   }
 
+  private static String notFlushed(MaterializedView view) {
+    return ("%s is not known to have the latest rows of '%s' until its next flush, in %s seconds."
+            + " Try again then, or create the view with a FLUSH EVERY of at most a minute.")
+        .formatted(view.title(), view.base(), view.live().millisUntilFlush() / 1000);
+  }
+
   static String notRefreshed(MaterializedView view) {
+    if (view.isLive()) {
+      return "%s has not yet been refreshed with the latest rows of '%s'. Check live_views()."
+          .formatted(view.title(), view.base());
+    }
     return ("Materialized view '%s' has not yet been refreshed with the latest rows of '%s'. If"
             + " materialized_views() shows no refresh in progress, start one with REFRESH"
             + " MATERIALIZED VIEW %s INCREMENTAL. If that has no effect, QuestDB has stopped the"
@@ -267,18 +303,21 @@ public final class CatchUp {
   }
 
   private static String behindWithBase(MaterializedView view) {
-    return "Materialized view '%s' is behind, because its base '%s' is."
-        .formatted(view.name(), view.base());
+    return "%s is behind, because its base '%s' is.".formatted(view.title(), view.base());
   }
 
-  static String suspended(String name, boolean isView) {
-    return ("%s '%s' is suspended, so it does not show its latest changes. Fix the cause that"
+  private static String suspended(String table) {
+    return suspended("Table '%s'".formatted(table), "TABLE", table);
+  }
+
+  static String suspended(MaterializedView view) {
+    return suspended(view.title(), view.isLive() ? "LIVE VIEW" : "MATERIALIZED VIEW", view.name());
+  }
+
+  private static String suspended(String title, String kind, String name) {
+    return ("%s is suspended, so it does not show its latest changes. Fix the cause that"
             + " wal_tables() shows, then run ALTER %s %s RESUME WAL.")
-        .formatted(
-            isView ? "Materialized view" : "Table",
-            name,
-            isView ? "MATERIALIZED VIEW" : "TABLE",
-            identifier(name));
+        .formatted(title, kind, identifier(name));
   }
 
   private static String notDue(MaterializedView view) {

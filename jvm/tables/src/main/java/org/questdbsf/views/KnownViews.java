@@ -8,7 +8,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
 /** A host's last list of views, which saves a write to a table without views one request. */
-final class KnownViews {
+public final class KnownViews {
   private record Listing(ViewCensus census, ViewList views) {}
 
   private volatile Listing last; // null before the first
@@ -20,7 +20,7 @@ final class KnownViews {
    *
    * @param since how new that lookup must be, in clock nanoseconds
    */
-  static ViewList unlessUnrelated(SqlOverHttp sql, Endpoint host, String table, long since)
+  public static ViewList unlessUnrelated(SqlOverHttp sql, Endpoint host, String table, long since)
       throws SqlFailure, InterruptedException {
     KnownViews known = sql.server().host(host).part(KnownViews.class, KnownViews::new);
     Optional<ViewCensus> census = TableCache.of(sql, host).viewCensus(table, since);

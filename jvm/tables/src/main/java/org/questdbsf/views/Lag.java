@@ -4,7 +4,7 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 
 /**
- * A table or a materialized view that was still behind at the end of a {@link CatchUp}.
+ * A table or a view that was still behind at the end of a {@link CatchUp}.
  *
  * @param message whole sentences that name it, and say what to do
  */
@@ -12,7 +12,7 @@ public record Lag(String name, Cause cause, String message) {
   Warning warning() {
     WarningCode code =
         switch (cause) {
-          case SLOW, NOT_DUE -> WarningCode.CHANGES_PENDING;
+          case SLOW, NOT_DUE, NOT_FLUSHED -> WarningCode.CHANGES_PENDING;
           case SUSPENDED -> WarningCode.WAL_SUSPENDED;
           case INVALID -> WarningCode.VIEW_INVALID;
         };
@@ -26,6 +26,8 @@ public record Lag(String name, Cause cause, String message) {
     SUSPENDED,
     INVALID,
     /** It is a manual, timer, period or deferred view, whose next refresh is not due. */
-    NOT_DUE
+    NOT_DUE,
+    /** It is a live view whose next flush is too far off. It may be current, but nothing tells. */
+    NOT_FLUSHED
   }
 }

@@ -21,7 +21,7 @@ public record LenientWait(SqlOverHttp sql, Endpoint host, Consumer<Warning> warn
       throws SqlFailure, InterruptedException {
     List<Lag> lags = awaitSilently(views, names, isTimeOver);
     lags.stream()
-        .filter(lag -> lag.cause() != Lag.Cause.NOT_DUE)
+        .filter(lag -> lag.cause() != Lag.Cause.NOT_DUE && lag.cause() != Lag.Cause.NOT_FLUSHED)
         .forEach(lag -> warnings.accept(lag.warning()));
     return lags;
   }

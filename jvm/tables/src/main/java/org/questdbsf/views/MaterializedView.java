@@ -12,7 +12,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.sqltext.StoredQuery;
 
 /**
- * The state of a materialized view at one moment, from QuestDB's {@code materialized_views()}.
+ * The state of a materialized view or a live view at one moment, from a {@link ViewListing}.
  *
  * <p>A materialized view stores an aggregate of another table or view, its <i>base</i>, by
  * intervals of time called <i>buckets</i>. Its <i>history</i> is the rows whose source rows are
@@ -21,6 +21,10 @@ import org.questdbsf.sqltext.StoredQuery;
  * view's REFRESH LIMIT are <i>frozen</i>: the server does not refresh them. A view is
  * <i>invalid</i> when the server has stopped refreshing it.
  *
+ * <p>A <i>live view</i> stores the results of window functions, one for each row of its base. It
+ * has no buckets, no statement refreshes it, and no view that stores rows can be computed from it.
+ * The server reports its progress only at a <i>flush</i>, once in each FLUSH EVERY interval.
+ *
  * @param base the table or view from which this view is computed
  * @param whyInvalid the server's reason, or null
  * @param appliedTxn the last transaction of the base that the view has seen; negative if none
@@ -28,6 +32,7 @@ import org.questdbsf.sqltext.StoredQuery;
  * @param lastStart when the last refresh began; null if none has since the server started
  * @param lastFinish when the last refresh ended, or the view became invalid; may be null
  * @param immediate whether the server refreshes the view after each transaction
+ * @param live null unless it is a live view
  */
 public record MaterializedView(
     String name,
@@ -40,41 +45,36 @@ public record MaterializedView(
     Object lastFinish,
     boolean immediate,
     String sql,
-    RefreshLimit limit) {
-  static final String LIST =
-      "SELECT view_name, base_table_name, view_status = 'invalid', invalidation_reason,"
-          + " refresh_base_table_txn, last_refresh_start_timestamp, last_refresh_finish_timestamp,"
-          + " refresh_type = 'immediate' AND period_length = 0, view_sql,"
-          + " cast(refresh_limit AS long), refresh_limit_unit, cast(now() AS long),"
-          + " base_table_txn FROM materialized_views()";
-
+    RefreshLimit limit,
+    Live live) {
   private static final Pattern OTHER_TABLE =
       Pattern.compile("(?i)\\bJOIN\\b|\\bIN\\s*\\(\\s*SELECT\\b");
 
   /** A REFRESH LIMIT, of 0 units if there is none, and the server's time at the listing. */
   public record RefreshLimit(long count, String unit, long nowMicros) {}
 
-  /** Parses a row of {@link #LIST}. */
-  static MaterializedView of(List<Object> row) {
-    return new MaterializedView(
-        (String) row.get(0),
-        (String) row.get(1),
-        (Boolean) row.get(2),
-        (String) row.get(3),
-        row.get(4) instanceof Long txn ? txn : -1,
-        row.get(12) instanceof Long txn ? txn : -1,
-        row.get(5),
-        row.get(6),
-        (Boolean) row.get(7),
-        (String) row.get(8),
-        new RefreshLimit(
-            row.get(9) instanceof Long count ? count : 0,
-            (String) row.get(10),
-            (Long) row.get(11)));
+  /**
+   * What only a live view has.
+   *
+   * @param millisUntilFlush 0 if the server may flush it now
+   * @param start the first timestamp that it reads of its base; null if it reads all
+   */
+  public record Live(long millisUntilFlush, Instant start) {}
+
+  public boolean isLive() {
+    return live != null;
+  }
+
+  /** Its kind and its name, to begin a sentence. */
+  public String title() {
+    return "%s view '%s'".formatted(isLive() ? "Live" : "Materialized", name);
   }
 
   /** The server writes both times in one format, which sorts as text. */
   boolean isRefreshing() {
+    if (isLive()) {
+      return appliedTxn < 0 && !isInvalid; // it is computing the rows from before its creation
+    }
     return lastStart != null
         && (lastFinish == null || lastStart.toString().compareTo(lastFinish.toString()) > 0);
   }
@@ -102,15 +102,21 @@ public record MaterializedView(
   }
 
   /**
-   * The time before which the view is frozen; empty without a REFRESH LIMIT.
+   * The time before which the view may be frozen; empty without a REFRESH LIMIT.
    *
    * @throws SfException TABLE_MISMATCH if this release does not know the limit's unit
    */
   public Optional<Instant> frozenBefore() {
+    return frozenBefore(listedAt());
+  }
+
+  /** As the other {@code frozenBefore}, for a limit that counts from this time, if it is past. */
+  public Optional<Instant> frozenBefore(Instant newest) {
     if (limit.count <= 0) {
       return Optional.empty();
     }
     ChronoUnit unit = ServerUnits.parse(limit.unit, "the REFRESH LIMIT of view '" + name + "'");
-    return Optional.of(listedAt().atOffset(ZoneOffset.UTC).minus(limit.count, unit).toInstant());
+    Instant from = newest.isBefore(listedAt()) ? newest : listedAt();
+    return Optional.of(from.atOffset(ZoneOffset.UTC).minus(limit.count, unit).toInstant());
   }
 }

@@ -49,8 +49,7 @@ public record RequestedRefresh(MaterializedView before, long goal, boolean isFul
     return switch (reached) {
       case APPLIED, NO_WAL -> Optional.empty();
       case SUSPENDED ->
-          Optional.of(
-              new Warning(WarningCode.WAL_SUSPENDED, CatchUp.suspended(before.name(), true)));
+          Optional.of(new Warning(WarningCode.WAL_SUSPENDED, CatchUp.suspended(before)));
       case BEHIND ->
           Optional.of(
               new Warning(

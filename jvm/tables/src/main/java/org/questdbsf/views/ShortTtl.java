@@ -39,10 +39,7 @@ public final class ShortTtl {
   }
 
   /** Checks the views of a table or a view against the TTL that it is about to get. */
-  public static void checkTtl(
-      SqlOverHttp sql, Endpoint host, String base, long ttl, ChronoUnit unit)
-      throws SqlFailure, InterruptedException {
-    ViewList all = ViewList.ifAllowed(sql, host);
+  public static void checkTtl(ViewList all, String base, long ttl, ChronoUnit unit) {
     Retention wanted = new Retention(base, all.find(base).isPresent(), ttl, unit, null, null);
     for (MaterializedView view : directViews(all, base).toList()) {
       if (isTooShort(wanted, view.sql())) {
@@ -52,7 +49,8 @@ public final class ShortTtl {
   }
 
   private static Stream<MaterializedView> directViews(ViewList all, String base) {
-    return all.over(base).stream().filter(view -> view.base().equalsIgnoreCase(base));
+    return all.over(base).stream()
+        .filter(view -> !view.isLive() && view.base().equalsIgnoreCase(base));
   }
 
   private static boolean isTooShort(Retention base, String query) {

@@ -15,23 +15,24 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
-/** A server's materialized views at one moment. Names may be given in any case. Immutable. */
+/** A server's materialized and live views at one moment. Names may be in any case. Immutable. */
 public final class ViewList {
   private final Map<String, MaterializedView> byName = new LinkedHashMap<>();
+  private final boolean hidesLiveViews;
 
-  private ViewList(Stream<MaterializedView> views) {
+  ViewList(Stream<MaterializedView> views, boolean hidesLiveViews) {
+    this.hidesLiveViews = hidesLiveViews;
     views.forEach(view -> byName.put(Names.fold(view.name()), view));
   }
 
   public static ViewList none() {
-    return new ViewList(Stream.of());
+    return new ViewList(Stream.of(), false);
   }
 
   /** Lists the views, with one request. */
   public static ViewList of(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
-    return new ViewList(
-        sql.query(host, MaterializedView.LIST).rows().stream().map(MaterializedView::of));
+    return ViewListing.run(sql, host);
   }
 
   /** As {@link #of}, but a user who may not list views sees none. */
@@ -47,6 +48,21 @@ public final class ViewList {
     }
   }
 
+  /** Whether the server has live views that this user may not list. */
+  public boolean hidesLiveViews() {
+    return hidesLiveViews;
+  }
+
+  /** The valid live views of a table or a view, at any depth. */
+  public List<MaterializedView> liveOver(String base) {
+    return over(base).stream().filter(view -> view.isLive() && !view.isInvalid()).toList();
+  }
+
+  /** The valid live views that read a table or a view directly. */
+  public List<MaterializedView> liveOn(String base) {
+    return liveOver(base).stream().filter(view -> view.base().equalsIgnoreCase(base)).toList();
+  }
+
   public Optional<MaterializedView> find(String name) {
     return Optional.ofNullable(byName.get(Names.fold(name)));
   }
@@ -59,7 +75,8 @@ public final class ViewList {
   /** The valid views that read a table, but that QuestDB does not refresh when it changes. */
   public List<MaterializedView> joining(String table) {
     return byName.values().stream()
-        .filter(view -> !view.isInvalid() && view.joins(table) && !over(table).contains(view))
+        .filter(view -> !view.isInvalid() && !view.isLive())
+        .filter(view -> view.joins(table) && !over(table).contains(view))
         .toList();
   }
 

@@ -16,8 +16,9 @@ import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.Names;
 
 /**
- * Words the advice for a materialized view that needs a full refresh. Its first statement always
- * copies the view's rows, so that no history is lost if the advice is pasted unread.
+ * Words the advice for a view that needs a full refresh, or must be created again. Its first
+ * statement always copies the view's rows, so that no history is lost if the advice is pasted
+ * unread.
  */
 public final class ViewRestart {
   /** Leaves room for the suffix, the time and a number within QuestDB's 127 bytes. */
@@ -36,9 +37,9 @@ public final class ViewRestart {
     String why = view.whyInvalid() == null ? "" : " (" + view.whyInvalid() + ")";
     return new Warning(
         WarningCode.VIEW_INVALID,
-        "Materialized view '%s' %s, so it takes no new rows and may show old ones. %s"
+        "%s %s, so it takes no new rows and may show old ones. %s"
             .formatted(
-                view.name(),
+                view.title(),
                 view.isInvalid() ? "is invalid" + why : "can no longer be refreshed",
                 advice(sql, host, view)));
   }
@@ -54,6 +55,9 @@ public final class ViewRestart {
       SqlOverHttp sql, Endpoint host, MaterializedView view, List<String> beforeRefresh)
       throws InterruptedException {
     String copy = copySql(view);
+    if (view.isLive()) {
+      return adviceToCreate(view, "No statement refreshes a live view");
+    }
     Optional<String> error = queryError(sql, host, view.sql());
     if (error.isPresent()) {
       return ("Its query no longer runs (%s), so a full refresh would leave it empty. Restore what"
@@ -96,11 +100,15 @@ public final class ViewRestart {
 
   /** From QuestDB 10.4 on, a definition may list the columns, with their old types. */
   private static String adviceToCreate(MaterializedView view, String cause) {
-    return ("%s, so a full refresh may leave it empty or alter values. Copy"
-            + " its rows, and save the result of SHOW CREATE MATERIALIZED VIEW. Then drop the"
-            + " view, and create it again, without any list of column types. Only the copy then"
+    return ("%s%s. Copy its rows, and save the result of SHOW CREATE %s VIEW."
+            + " Then drop the view, and create it again%s. Only the copy then"
             + " has the rows that its base can no longer produce. To make the copy, run: %s")
-        .formatted(cause, copySql(view));
+        .formatted(
+            cause,
+            view.isLive() ? "" : ", so a full refresh may leave it empty or alter values",
+            view.isLive() ? "LIVE" : "MATERIALIZED",
+            view.isLive() ? "" : ", without any list of column types",
+            copySql(view));
   }
 
   private static String copySql(MaterializedView view) {

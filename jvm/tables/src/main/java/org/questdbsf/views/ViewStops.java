@@ -54,7 +54,7 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnin
         () -> {
           for (MaterializedView view : ViewList.ifAllowed(sql, host).withDependents(based(names))) {
             boolean isUnnotified = based(names).test(view) && view.baseTxn() == lastSkipped;
-            if (isUnnotified && view.immediate() && !view.isInvalid()) {
+            if (isUnnotified && view.immediate() && !view.isInvalid() && !view.isLive()) {
               sql.query(
                   host,
                   "REFRESH MATERIALIZED VIEW %s INCREMENTAL"
@@ -77,13 +77,13 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnin
       throws SqlFailure, InterruptedException {
     ViewList listed = ViewList.ifAllowed(sql, host);
     Predicate<MaterializedView> isOverThem = over(names);
-    if (listed.withDependents(isOverThem.or(mentions(names))).isEmpty()) {
+    if (!mayConcern(listed, names)) {
       return;
     }
     boolean mayWait = waits && awaitViews(listed, names);
     Wait wait = Wait.doubling(sql.context().clock(), 10, 200).atMost(INVALIDATION_MILLIS);
     while (!wait.isOver()
-        && !listed.withDependents(based(names)).stream().allMatch(MaterializedView::isInvalid)) {
+        && !listed.withDependents(based(names)).stream().allMatch(ViewStops::hasVerdict)) {
       wait.pause();
       listed = ViewList.of(sql, host);
     }
@@ -96,11 +96,21 @@ public record ViewStops(SqlOverHttp sql, Endpoint host, Consumer<Warning> warnin
       // A view that only joins the table stays valid until its next refresh fails.
       if (view.isInvalid()
           || stopped.contains(Names.fold(view.base()))
-          || ViewRestart.queryError(sql, host, view.sql()).isPresent()) {
+          || (!view.isLive() && ViewRestart.queryError(sql, host, view.sql()).isPresent())) {
         stopped.add(Names.fold(view.name()));
         warnings.accept(ViewRestart.warning(sql, host, view));
       }
     }
+  }
+
+  /** A live view turns invalid while its base applies the statement, or not at all. */
+  private static boolean hasVerdict(MaterializedView view) {
+    return view.isInvalid() || view.isLive();
+  }
+
+  /** Whether a statement on these tables can concern any view of a listing. */
+  public static boolean mayConcern(ViewList views, Collection<String> names) {
+    return !views.withDependents(over(names).or(mentions(names))).isEmpty();
   }
 
   /** Returns false after a warning that a view is suspended, or too slow to tell. */

@@ -80,7 +80,7 @@ public final class ViewWatch {
     Map<String, List<Horizon>> horizons = new HashMap<>();
     for (MaterializedView view : views) {
       String table = Names.fold(all.withBases(List.of(view.name())).get(0).base());
-      if (!view.isInvalid()) {
+      if (!view.isInvalid() && !view.isLive()) {
         Horizon horizon = Horizon.of(sql, host, view, retentions);
         horizons.computeIfAbsent(table, unused -> new ArrayList<>()).add(horizon);
       }
@@ -112,7 +112,8 @@ public final class ViewWatch {
   private synchronized void checkProgress(MaterializedView view) {
     Standstill known = standstills.remove(view.name());
     boolean isBehind = view.baseTxn() > Math.max(0, view.appliedTxn());
-    if (view.isInvalid() || !view.immediate() || !isBehind) {
+    boolean isDue = view.isLive() ? view.live().millisUntilFlush() == 0 : view.immediate();
+    if (view.isInvalid() || !isDue || !isBehind) {
       return;
     }
     boolean hasMoved = known == null || known.appliedTxn != view.appliedTxn();

@@ -1,10 +1,11 @@
 /**
- * What reads, statements, streams and staged writes know of materialized views. {@link
+ * What reads, statements, streams and staged writes know of materialized and live views. {@link
  * org.questdbsf.views.MaterializedView} defines the terms.
  *
  * <ul>
- *   <li>{@link org.questdbsf.views.ViewList} has a server's views and their chains. {@code
- *       BucketLength} parses a view's query. {@code KnownViews} remembers the last list.
+ *   <li>{@link org.questdbsf.views.ViewList} has a server's views and their chains, from a {@code
+ *       ViewListing}. {@code BucketLength} parses a view's query. {@code KnownViews} remembers the
+ *       last list.
  *   <li>{@link org.questdbsf.views.CatchUp} is the rule for visibility: it waits for tables and
  *       views, and returns a {@code Lag} for each that stays behind. A read fails with it, and
  *       {@code LenientWait} warns. {@code RequestedRefresh} waits for a user's REFRESH.

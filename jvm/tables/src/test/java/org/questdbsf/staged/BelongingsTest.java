@@ -28,12 +28,7 @@ class BelongingsTest extends WithDays {
       case "its place on a volume" ->
           gateway.rewrite =
               body -> body.replace("PARTITION BY DAY;", "PARTITION BY DAY, IN VOLUME big;");
-      default ->
-          gateway.answer(
-              "live_views()",
-              new SqlGateway.Answer(
-                  200,
-                  "{'columns':[{'name':'view_name','type':'STRING'}],'dataset':[['moving']],'count':1}"));
+      default -> new ImitatedLiveView(gateway, table);
     }
   }
 
@@ -42,15 +37,16 @@ class BelongingsTest extends WithDays {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"its grants", "its place on a volume", "its live view 'moving'"})
+  @ValueSource(strings = {"its grants", "its place on a volume", "its live view '{}_v'"})
   void theTableStaysUnlessItsDefinitionChanges(String what) throws Exception {
     create("");
+    sql("CREATE TABLE {}_v (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL");
     imitate(what);
     allow(ErrorCode.VIEW_LEFT_STALE);
     overwrite();
     assertSum(6);
     assertFalse(wasSent("RENAME"));
-    assertEquals(0, warnings.size());
+    assertEquals(what.contains("live view") ? 1 : 0, warnings.size(), "only a stale view is named");
 
     DrivenWrite redefining = prepared(new Replaced.All());
     redefining.defineTable(null);

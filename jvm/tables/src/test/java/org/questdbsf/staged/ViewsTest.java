@@ -172,15 +172,20 @@ class ViewsTest extends WithDays {
   }
 
   @Test
-  void aLiveViewRejectsARemoval() throws Exception {
+  void aRefreshLimitMayCountFromTheNewestRow() throws Exception {
     create(KEYS);
     sampledView("_v", "", "1d");
-    gateway.restate = query -> query.contains("live_views()") ? "SELECT 'running' name" : query;
-    assertRejected(VIEW_LEFT_STALE, "Live view 'running'", () -> deleteBefore(11));
-    replaceThird("a");
-    allow(VIEW_LEFT_STALE);
-    deleteBefore(11);
-    assertEquals(List.of(120L, List.of()), List.of(sumOf("_v"), warnings));
+    sql("ALTER TABLE {} SET TTL 2 DAYS");
+    sql("ALTER TABLE {} SET TTL 30 DAYS");
+    Replaced hour = new Replaced.Times(times("2026-01-11T05:00:00Z", "2026-01-11T06:00:00Z"));
+    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH LIMIT 7 DAYS");
+    server.awaitApplied(table + "_v");
+    assertRejected(
+        VIEW_HISTORY_LOST, "again", () -> commit(prepared(hour), "2026-01-11T05:00", 1, "b", 2));
+    sql("ALTER MATERIALIZED VIEW {}_v SET REFRESH LIMIT 1 DAY");
+    server.awaitApplied(table + "_v");
+    commit(prepared(hour), "2026-01-11T05:00", 1, "b", 2);
+    assertEquals(120L, sumOf("_v"));
   }
 
   @Test

@@ -114,8 +114,11 @@ public final class ColumnChanges {
     String alter = "ALTER TABLE " + identifier(table.name()) + " ";
     Map<String, Runnable> refreshes = new HashMap<>();
     for (Step step : steps) {
-      if (step.clause() != null && !step.clause().startsWith("ADD ")) {
-        refreshes.put(step.clause(), catalog.guardViews(alter + step.clause()));
+      if (step.clause() != null) {
+        Runnable refresh = catalog.guardViews(alter + step.clause());
+        if (!step.clause().startsWith("ADD ")) {
+          refreshes.put(step.clause(), refresh);
+        }
       }
     }
     Runnable refreshViews = () -> {}; // one refresh serves all steps

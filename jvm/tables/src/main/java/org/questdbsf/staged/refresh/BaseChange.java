@@ -55,6 +55,11 @@ public record BaseChange(
     return new BaseChange(how, removed, rewritten, added, newRows, newColumns, true);
   }
 
+  /** Whether another table takes the name. */
+  boolean isSwap() {
+    return newColumns != null && !removed.times().isEmpty();
+  }
+
   /** The times for which the server refreshes a valid view by itself. */
   TimeRanges inserted() {
     return rewritten.or(added).hull();

@@ -2,6 +2,7 @@ package org.questdbsf.staged.refresh;
 
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -16,7 +17,10 @@ import org.questdbsf.staged.refresh.Views.Change;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.views.Lag;
+import org.questdbsf.views.LenientWait;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewRestart;
 import org.questdbsf.views.ViewStops;
 import org.slf4j.Logger;
@@ -95,6 +99,45 @@ final class RefreshPass {
       refreshOrWarn(view, mayRefreshInFull);
     } catch (SqlFailure | SfException e) {
       markStaleAndWarn(view, e.getMessage());
+    }
+  }
+
+  /**
+   * Call this last. Waits for the table's live views after a removal, so that no reader finds one
+   * halfway through it, and warns of each that has stopped or kept rows.
+   */
+  void confirmLiveViews() throws SqlFailure, InterruptedException {
+    TimeRanges inserted = changeKind == Change.ADDS ? TimeRanges.none() : rules.change().inserted();
+    ViewList all = ViewList.of(db.sql(), db.host());
+    List<String> awaited =
+        all.liveOn(table).stream()
+            .map(MaterializedView::name)
+            .filter(unused -> !inserted.isEmpty())
+            .toList();
+    List<Lag> lags =
+        new LenientWait(db.sql(), db.host(), warnings).awaitUnread(all, awaited, () -> false);
+    for (MaterializedView view : all.over(table)) {
+      if (view.isLive() && view.isInvalid()) {
+        warnings.accept(ViewRestart.warning(db.sql(), db.host(), view));
+      } else if (view.isLive()) {
+        boolean isCurrent =
+            awaited.contains(view.name())
+                && lags.stream().noneMatch(lag -> lag.name().equals(view.name()));
+        if (rules.objectionToRefresh(view).isPresent()
+            || (isCurrent && hasKeptRows(view, inserted))) {
+          warnOfStale(view, "may show old rows. " + ViewRestart.advice(db.sql(), db.host(), view));
+        }
+      }
+    }
+  }
+
+  private boolean hasKeptRows(MaterializedView view, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    try {
+      return LiveViewRules.of(db, view).hasKeptRows(times);
+    } catch (SfException e) {
+      LOG.debug("View '{}' or its table was dropped or suspended meanwhile.", view.name(), e);
+      return false;
     }
   }
 
@@ -329,7 +372,7 @@ final class RefreshPass {
 
   private void warnOfStale(MaterializedView view, String what) {
     staleViews.add(Names.fold(view.name()));
-    String message = "Materialized view '%s' %s".formatted(view.name(), what);
+    String message = view.title() + " " + what;
     warnings.accept(new Warning(WarningCode.VIEW_INVALID, message));
   }
 }

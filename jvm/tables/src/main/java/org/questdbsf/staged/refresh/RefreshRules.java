@@ -21,6 +21,7 @@ import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
+import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewRestart;
 
 /**
@@ -55,6 +56,7 @@ final class RefreshRules {
 
   private TimeRanges beforeFirstPartition = TimeRanges.none();
   private boolean followsCrash;
+  private ViewList all = ViewList.none();
 
   RefreshRules(StagingSql db, String table, BaseChange change, Allowed allowed) {
     this.db = db;
@@ -76,19 +78,14 @@ final class RefreshRules {
     return followsCrash;
   }
 
-  /**
-   * Applies the rule before the change, and returns the views that may get a full refresh.
-   *
-   * @param views those over the table, each after its base
-   * @param joining those that read the table, but have another base
-   */
-  List<String> check(List<MaterializedView> views, List<MaterializedView> joining)
-      throws SqlFailure, InterruptedException {
-    boolean removesRows = change.how() != Change.ADDS && !change.removed().times().isEmpty();
-    if (removesRows && !change.isRetention()) {
-      requireNoLiveView(table);
+  /** Applies the rule before the change, and returns the views that may get a full refresh. */
+  List<String> check(ViewList listed) throws SqlFailure, InterruptedException {
+    all = listed;
+    for (MaterializedView view : all.liveOn(table)) {
+      checkLiveView(view);
     }
-    for (MaterializedView view : joining) {
+    List<MaterializedView> views = all.over(table).stream().filter(view -> !view.isLive()).toList();
+    for (MaterializedView view : all.joining(table)) {
       if (change.newColumns() != null) {
         brokenQuery(view).ifPresent(why -> leave(view, why));
       }
@@ -109,26 +106,30 @@ final class RefreshRules {
 
   private boolean mayRebuildIfReadable(MaterializedView view)
       throws SqlFailure, InterruptedException {
-    String failure;
+    String why;
     try {
       return mayRebuild(view);
-    } catch (SqlFailure e) {
-      if (!e.isPermanent() && !e.isDenied()) {
-        throw e;
-      }
-      failure = e.describe();
-    } catch (SfException e) {
-      if (Allowed.RULES.contains(e.code())) {
-        throw e;
-      }
-      failure = e.detail();
+    } catch (SqlFailure | SfException e) {
+      why = whyUnreadable(e);
     }
-    String why = "its rows could not be compared with its base (%s)".formatted(failure);
     if (change.how() != Change.ADDS) {
       leave(view, why);
     }
     whyNoRefresh.put(key(view), why);
     return false;
+  }
+
+  /** Throws the failure again if it is an outage or a rejection by these rules. */
+  private static String whyUnreadable(Exception failure) throws SqlFailure {
+    if (failure instanceof SqlFailure e && !e.isPermanent() && !e.isDenied()) {
+      throw e;
+    }
+    if (failure instanceof SfException e && Allowed.RULES.contains(e.code())) {
+      throw e;
+    }
+    return "its rows could not be compared with its base (%s)"
+        .formatted(
+            failure instanceof SqlFailure e ? e.describe() : ((SfException) failure).detail());
   }
 
   private boolean mayRebuild(MaterializedView view) throws SqlFailure, InterruptedException {
@@ -155,14 +156,19 @@ final class RefreshRules {
     boolean givesUp = needsChoice && allowed.lifts(VIEW_HISTORY_LOST);
     if (givesUp || givenUp.contains(Names.fold(view.base()))) {
       givenUp.add(key(view));
-      requireNoLiveView(view.name());
+      requireNoLiveView(view);
       return true;
     }
     if (loss.isEmpty()) {
-      if (stops && !onlyAdds) {
-        requireNoLiveView(view.name());
+      if (all.liveOver(view.name()).isEmpty()) {
+        return true;
       }
-      return true;
+      if (!onlyAdds && (stops || needsFullRefresh(view, history))) {
+        requireNoLiveView(view);
+        return true;
+      }
+      whyNoFullRefresh.put(key(view), "that would stop its live views");
+      return false;
     }
     if (needsChoice && !allowed.lifts(VIEW_LEFT_STALE)) {
       throw Allowed.rejection(
@@ -187,7 +193,7 @@ final class RefreshRules {
   private void requireServerKeepsHistory(MaterializedView view, ViewHistory history)
       throws SqlFailure, InterruptedException {
     TimeRanges inserted = insertedByView.getOrDefault(Names.fold(view.base()), change.inserted());
-    TimeRanges buckets = history.buckets().toWholeBuckets(inserted).minus(ViewBuckets.frozen(view));
+    TimeRanges buckets = history.buckets().toWholeBuckets(inserted).minus(history.surelyFrozen());
     insertedByView.put(key(view), buckets);
     if (buckets.isEmpty() || allowed.lifts(VIEW_HISTORY_LOST)) {
       return;
@@ -272,18 +278,42 @@ final class RefreshRules {
     return ViewRestart.obstacle(db.sql(), db.host(), view, with);
   }
 
-  private void requireNoLiveView(String base) throws SqlFailure, InterruptedException {
-    if (!allowed.lifts(VIEW_LEFT_STALE)) {
-      for (Object live : Views.live(db, base).orElse(List.of())) {
-        String why = "it keeps its results for the rows that '%s' loses".formatted(base);
-        throw Views.cannotFollow(table, "Live view '%s'".formatted(live), why);
+  /** A full refresh empties a view, which makes its live views invalid. */
+  private void requireNoLiveView(MaterializedView base) {
+    for (MaterializedView live : all.liveOver(base.name())) {
+      leave(live, "it would stop at the full refresh that '%s' needs".formatted(base.name()));
+    }
+  }
+
+  /** Applies the {@link LiveViewRules} to a valid live view of the table. */
+  private void checkLiveView(MaterializedView view) throws SqlFailure, InterruptedException {
+    if (change.isSwap()) {
+      leave(view, "it would stop when a new table takes the name");
+      return;
+    }
+    boolean removesRows =
+        change.how() != Change.ADDS && !change.removed().times().isEmpty() && !change.isRetention();
+    Optional<String> why = Optional.empty();
+    try {
+      LiveViewRules rules = LiveViewRules.of(db, view);
+      why = removesRows ? rules.objection(change) : why;
+      if (why.isEmpty() && !change.inserted().isEmpty()) {
+        TimeRanges recomputed = TimeRanges.of(change.inserted().start(), null);
+        TimeRanges kept = recomputed.minus(change.removed().wholeTimes());
+        rules.requireNoHistoryIn(kept, "when it takes the earlier rows of this statement", allowed);
       }
+    } catch (SqlFailure | SfException e) {
+      why = Optional.of(whyUnreadable(e)).filter(unused -> removesRows);
+    }
+    if (why.isPresent()) {
+      leave(view, why.get());
+      whyNoRefresh.put(key(view), why.get());
     }
   }
 
   private void leave(MaterializedView view, String why) {
     if (!allowed.lifts(VIEW_LEFT_STALE)) {
-      throw Views.cannotFollow(table, "Materialized view '%s'".formatted(view.name()), why);
+      throw Views.cannotFollow(table, view.title(), why);
     }
   }
 

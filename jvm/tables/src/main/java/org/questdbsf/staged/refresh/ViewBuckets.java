@@ -25,7 +25,7 @@ import org.questdbsf.views.MaterializedView;
  * @param sql the view's query
  */
 record ViewBuckets(StagingSql db, TableDescription view, String sql) {
-  /** The times before a view's REFRESH LIMIT, which the server does not refresh. */
+  /** The times before a view's REFRESH LIMIT, which the server may not refresh. */
   static TimeRanges frozen(MaterializedView view) {
     return view.frozenBefore().map(end -> TimeRanges.of(null, end)).orElse(TimeRanges.none());
   }

@@ -161,6 +161,20 @@ record ViewHistory(
         .findFirst();
   }
 
+  /**
+   * The times that no release refreshes. From 10.4 on, a REFRESH LIMIT counts from the base's
+   * newest row if that is earlier than the clock, or from the view's after the base has lost it.
+   */
+  TimeRanges surelyFrozen() throws SqlFailure, InterruptedException {
+    TimeRanges frozen = ViewBuckets.frozen(view);
+    for (TableDescription table :
+        frozen.isEmpty() ? List.<TableDescription>of() : List.of(base, viewTable)) {
+      Instant newest = db.counts().newest(table, TimeRanges.all()).orElse(Instant.EPOCH);
+      frozen = frozen.and(TimeRanges.of(null, view.frozenBefore(newest).orElseThrow()));
+    }
+    return frozen;
+  }
+
   /** Whether the view has rows for these times that are older than its REFRESH LIMIT. */
   boolean hasFrozenRowsIn(TimeRanges times) throws SqlFailure, InterruptedException {
     TimeRanges frozen = times.and(ViewBuckets.frozen(view));

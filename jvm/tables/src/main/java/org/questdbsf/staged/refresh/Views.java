@@ -1,9 +1,6 @@
 package org.questdbsf.staged.refresh;
 
-import static org.questdbsf.metadata.Sql.literal;
-
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
@@ -19,9 +16,9 @@ import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
 
 /**
- * Keeps a table's materialized views right through one statement. Call {@link #check} before the
- * change, and {@link #refreshAfterChange} after it. To finish for a crashed write, call only {@link
- * #refreshAfterCrash}. {@link MaterializedView} defines the terms.
+ * Keeps a table's materialized and live views right through one statement. Call {@link #check}
+ * before the change, and {@link #refreshAfterChange} after it. To finish for a crashed write, call
+ * only {@link #refreshAfterCrash}. {@link MaterializedView} defines the terms.
  */
 public final class Views {
   /** What a write does to the rows in the time ranges that it touches. */
@@ -64,30 +61,12 @@ public final class Views {
     return found;
   }
 
-  /** Whether the table has materialized views. Asks only the first time. */
+  /** Whether the table has materialized or live views. Asks only the first time. */
   public boolean exist() throws SqlFailure, InterruptedException {
     if (found == null) {
       reloadViews();
     }
     return !found.isEmpty();
-  }
-
-  /**
-   * The names of the live views over a table or a view. The list is empty on a server without that
-   * feature, and absent if the server refuses the query, as for a login that may not ask.
-   */
-  public static Optional<List<Object>> live(StagingSql db, String base)
-      throws SqlFailure, InterruptedException {
-    String query = "SELECT view_name FROM live_views() WHERE lower(base_table_name) = lower(%s)";
-    try {
-      return Optional.of(
-          db.rows(query.formatted(literal(base))).stream().map(row -> row.get(0)).toList());
-    } catch (SqlFailure e) {
-      if (!e.isPermanent() && !e.isDenied()) {
-        throw e;
-      }
-      return e.isUnknownFunction() ? Optional.of(List.of()) : Optional.empty();
-    }
   }
 
   /** The error for a view that no refresh can bring up to date. */
@@ -116,7 +95,7 @@ public final class Views {
       reloadViews();
     }
     rules = new RefreshRules(db, table, change, allowed);
-    return rules.check(found, all.joining(table));
+    return rules.check(all);
   }
 
   /**
@@ -174,7 +153,8 @@ public final class Views {
       throws SqlFailure, InterruptedException {
     if (exist()) {
       rules = new RefreshRules(db, table, BaseChange.of(how, RowSet.of(removed)), Allowed.NONE);
-      List<String> stillRebuildable = rules.afterCrash(found);
+      List<String> stillRebuildable =
+          rules.afterCrash(found.stream().filter(view -> !view.isLive()).toList());
       stillRebuildable.retainAll(rebuildable);
       refreshAll(new RefreshPass(db, table, rules, warnings), stillRebuildable);
     }
@@ -183,7 +163,12 @@ public final class Views {
   private void refreshAll(RefreshPass pass, List<String> rebuildable) {
     try {
       for (MaterializedView view : reloadViews()) {
-        pass.update(view, rebuildable.contains(view.name()));
+        if (!view.isLive()) {
+          pass.update(view, rebuildable.contains(view.name()));
+        }
+      }
+      if (found.stream().anyMatch(MaterializedView::isLive)) {
+        pass.confirmLiveViews();
       }
     } catch (SqlFailure | InterruptedException e) {
       StagingSql.keepInterrupt(e);

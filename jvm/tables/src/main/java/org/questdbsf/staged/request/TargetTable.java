@@ -4,7 +4,6 @@ import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Reason;
@@ -13,9 +12,9 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.views.ViewList;
 
 /**
  * A snapshot of the definition of the user's table, taken when a staged write begins. Such a write
@@ -97,10 +96,9 @@ public final class TargetTable {
     if (clauses.contains("STORAGE POLICY")) {
       found.add("its storage policy");
     }
-    Optional<List<Object>> liveViews = Views.live(db, name);
-    if (liveViews.isPresent()) {
-      liveViews.get().forEach(view -> found.add("its live view '" + view + "'"));
-    } else { // this login may not list them
+    ViewList views = ViewList.of(db.sql(), db.host());
+    views.liveOn(name).forEach(view -> found.add("its live view '" + view.name() + "'"));
+    if (views.hidesLiveViews()) {
       found.add("any live views");
     }
     return found;

@@ -22,6 +22,7 @@ import org.questdbsf.verify.sandbox.Tick;
 import org.questdbsf.views.CatchUp;
 import org.questdbsf.views.Lag;
 import org.questdbsf.views.ViewList;
+import org.questdbsf.views.ViewListing;
 import org.questdbsf.views.ViewStops;
 
 /** Views, as a source of reads and beside staged writes. */
@@ -95,6 +96,13 @@ final class ViewTrials {
             || box.ticks(chained).equals(box.ticks(table)),
         "a view that follows an UPDATE, or a warning that names it",
         warnings);
+    try {
+      box.query(ViewListing.LIVE);
+    } catch (SqlFailure e) {
+      if (!e.isUnknownFunction()) { // a server before 10.0 has no live views
+        throw e;
+      }
+    }
   }
 
   private static List<Lag.Cause> lags(Sandbox box, String view)

@@ -29,7 +29,7 @@ import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
 
 /**
- * The last step of a {@code VisibilityWait}: waits for the materialized views of written tables.
+ * The last step of a {@code VisibilityWait}: waits for the views of written tables.
  *
  * @param time the caller's timeout
  * @param isRequired whether the caller fails if a view is behind, and so uses all its time
@@ -106,7 +106,7 @@ public record ViewsWait(
     List<String> required = names.isEmpty() ? views : names;
     List<String> missing = required.stream().filter(name -> all.find(name).isEmpty()).toList();
     if (!missing.isEmpty()) {
-      return "These are not materialized views on %s: %s. Correct the names in views."
+      return "These are not materialized or live views on %s: %s. Correct the names in views."
           .formatted(host, String.join(", ", missing));
     }
     List<Lag> lags =
