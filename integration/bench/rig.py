@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import os
 from contextlib import ExitStack
 from dataclasses import dataclass
 from functools import cached_property
@@ -20,8 +19,6 @@ from tests.harness.servers import new_server, scriptable
 from tests.harness.spark import fast_settings, session
 
 OUT = REPOSITORY / "build/bench"
-CLIENT_JAR = "QUESTDB_CLIENT_JAR"
-"""The variable that names a jar of QuestDB's Java client."""
 
 
 @dataclass(frozen=True)
@@ -68,9 +65,8 @@ class Rig(ExitStack):
     @cached_property
     def spark(self) -> Any:
         """The Spark session."""
-        jars = [*map(str, (OUT / "jars").glob("*.jar")), os.environ.get(CLIENT_JAR, "")]
         settings = {key: value for key, value in fast_settings().items() if "checkpoint" in key} | {
-            "spark.jars": ",".join(filter(None, jars)),
+            "spark.jars": ",".join(map(str, (OUT / "jars").glob("*.jar"))),
             "spark.driver.memory": "2g",
             # One task for each file.
             "spark.sql.files.maxPartitionBytes": "1g",

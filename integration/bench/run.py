@@ -36,7 +36,7 @@ from integration.bench import (
     tasks,
 )
 from integration.bench.bars import BARS
-from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, USUAL, Rig
+from integration.bench.rig import LONG, OUT, QUICK, USUAL, Rig
 from integration.bench.rounds import Comparison
 from tests.harness import servers
 from tests.harness.server import REPOSITORY
@@ -80,9 +80,6 @@ CASES: dict[Case, tuple[str, ...]] = {
     job.whole: ("job_vs_by_hand",),
 }
 """The cases in the order in which they run, and the keys that each measures."""
-
-JAVA_KEYS = [key for key in BARS if key.endswith("_vs_java")]
-"""The keys that are measured only if a variable names the Java client's jar."""
 
 
 def _keys(text: str) -> list[str]:
@@ -132,12 +129,7 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
         parser.error(
             f"{jdbc[0]} cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
         )
-    jar = os.environ.get(CLIENT_JAR)
-    if jar and not Path(jar).is_file():
-        parser.error(f"{CLIENT_JAR} names no file: {jar}")
-    if not jar and (chosen.write or any(key in JAVA_KEYS for key in chosen.only or ())):
-        parser.error(f"set {CLIENT_JAR} to a jar of QuestDB's Java client that speaks QWP")
-    chosen.only = chosen.only or [key for key in offered if jar or key not in JAVA_KEYS]
+    chosen.only = chosen.only or list(offered)
     return chosen, rest
 
 

@@ -8,7 +8,6 @@ five times and scans it three times.
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
@@ -18,7 +17,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from integration.bench import batches, jfr, source
-from integration.bench.rig import CLIENT_JAR, USUAL, Rig
+from integration.bench.rig import USUAL, Rig
 from integration.bench.rounds import Comparison, Contender, interleave
 from integration.bench.source import Source
 
@@ -96,15 +95,14 @@ def _source(rig: Rig, name: str, share: int = 1) -> Source:
 
 
 def _writers(sink: batches.Write = batches.with_sink) -> dict[str, batches.Write]:
-    java = {"java": batches.with_java} if os.environ.get(CLIENT_JAR) else {}
-    return {"sink": sink, "released": batches.with_released, **java}
+    return {"sink": sink, "released": batches.with_released, "java": batches.with_java}
 
 
 def race(
     contenders: dict[str, Contender], rivals: Collection[str], rounds: int
 ) -> dict[str, Comparison]:
     """Compares ``sink`` with each rival. ``client`` is the faster client in the second of two warm-up rounds."""
-    clients = {"released", "java"} & contenders.keys() if "client" in rivals else set()
+    clients = {"released", "java"} if "client" in rivals else set()
     wanted = {"sink", *rivals, *clients}
     warm = interleave({name: turn for name, turn in contenders.items() if name in wanted}, 1, 1)
     names = {rival: rival for rival in rivals}

@@ -10,7 +10,6 @@ import questdb
 from integration.bench import picture, report, run, shapes, source
 from integration.bench.ack_server import ack_server
 from integration.bench.bars import BARS
-from integration.bench.rig import CLIENT_JAR
 from integration.bench.rounds import Comparison, Sample, WrongCount, check_rows, interleave
 from questdb_sf import Sender
 from tests.harness.server import REPOSITORY
@@ -129,7 +128,6 @@ def test_users_get_plain_names_and_see_where_we_are_slower(tmp_path: Path) -> No
 def test_a_run_measures_the_published_keys_unless_all_are_wanted(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setenv(CLIENT_JAR, __file__)
     monkeypatch.setattr(run.servers, "kind", lambda: "real")
     monkeypatch.setattr(run.servers, "scriptable", lambda: False)
     assert run.arguments(["--write"])[0].only == list(report.PUBLISHED)
