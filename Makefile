@@ -113,7 +113,7 @@ reads: build ## compare reads of many kinds of table, TPC-H, TPC-DS and Spark's 
 reruns: build ## replace days, overwrite and append through failed tasks and kills; SERVER=real; ARGS="--sequences 8 --steps rename"
 	@$(PROVE)
 
-interop: build ## drain the released client's slots, and let it drain ours; SERVER=real; ARGS="--only killed"
+interop: build ## drain the slots of QuestDB's Python and Java clients, and let them drain ours; SERVER=real; ARGS="--only java"
 	@$(PROVE)
 
 torture: build ## damage slots and read them with both the engine and the Python package; ARGS="--each 100"

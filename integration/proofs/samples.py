@@ -51,7 +51,7 @@ SAMPLES = {
         " --cases 20 --seed 1",
         "cases",
     ),
-    "interop": Sample("--only 'one segment, partly acknowledged, killed'", "theirs_to_ours"),
+    "interop": Sample("--only 'one segment, partly acknowledged, killed'", "java_to_ours"),
     "torture": Sample("--each 500", "cases"),
     "hostile": Sample("PINGs", "modes"),
     "mistakes": Sample("--only 'protobuf.*stream'", "cures_followed"),

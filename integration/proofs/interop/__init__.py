@@ -1,1 +1,1 @@
-"""``make interop``: slots that this project and the released client leave for each other."""
+"""``make interop``: slots that this project and QuestDB's clients leave for each other."""

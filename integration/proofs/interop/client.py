@@ -1,4 +1,4 @@
-"""A process that writes slots with one of the two clients, so that it can be killed.
+"""A process that writes slots with one of the clients, so that it can be killed.
 
 It reads one JSON command a line, and answers each with null or the text of its error.
 """
@@ -10,16 +10,10 @@ import subprocess
 import sys
 from typing import Any
 
-OURS, THEIRS = "ours", "theirs"
-TABLE = "interop"
-START = 1_767_225_600_000_000
+from integration.proofs.interop import rows
+from integration.proofs.interop.senders import SENDERS
+
 FRAME_ROWS = 50
-WAIT_SECONDS = 120
-
-
-def symbol(n: int, distinct: int) -> str:
-    """Every other row may bring a new symbol; the rest need one from far earlier."""
-    return f"sé-{(n // 2 if n % 2 == 0 else n // 8) % distinct}"
 
 
 class ClientError(Exception):
@@ -53,38 +47,25 @@ class Client:
 
 class _Senders:
     def __init__(self, who: str) -> None:
-        self._ours = who == OURS
+        self._new = SENDERS[who]
         self._open: dict[int, Any] = {}
-        if self._ours:
-            from questdb_sf import Micros, Sender
-        else:
-            from questdb import Sender  # type: ignore[no-redef]
-            from questdb import TimestampMicros as Micros  # type: ignore[no-redef]
-        self._sender: Any = Sender
-        self._micros: Any = Micros
 
     def open(self, case: int, conf: str) -> None:
-        self._open[case] = self._sender.from_conf(conf).__enter__()
+        self._open[case] = self._new(conf)
 
     def write(self, case: int, first: int, end: int, distinct: int) -> None:
         sender = self._open[case]
         for n in range(first, end):
-            sender.row(
-                TABLE,
-                symbols={"s": symbol(n, distinct)},
-                columns={"slot": case, "n": n, "d": n / 8},
-                at=self._micros(START + n),
-            )
+            at, symbol, key = rows.START + n, rows.symbol(n, distinct), {"slot": case, "n": n}
+            sender.row(rows.TABLE, at, symbol, key | {"d": n / 8}, {})
+            if n % rows.TYPED_EVERY == 0:
+                given = {kind: value for kind, value in rows.typed(n).items() if value is not None}
+                sender.row(rows.TYPED, at, symbol, key, given)
             if (n + 1) % FRAME_ROWS == 0:
                 sender.flush()
 
     def drain(self, case: int) -> None:
-        sender = self._open[case]
-        if self._ours:
-            drained = sender.drain(WAIT_SECONDS)
-        else:
-            drained = sender.await_acked_fsn(sender.published_fsn(), WAIT_SECONDS * 1000)
-        if not drained:
+        if not self._open[case].drain():
             raise TimeoutError("not acknowledged")
 
     def close(self, case: int) -> None:

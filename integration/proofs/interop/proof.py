@@ -1,18 +1,20 @@
-"""This project and the released client (PyPI ``questdb``) drain each other's slots.
+"""This project and QuestDB's Python and Java clients continue and drain each other's slots.
 
 Each slot gets rows in three steps: its history, the writer's last rows in an outage, and the reader's own rows. Then
-SQL checks every row.
+SQL checks every row. A Java client that is killed in a transaction also leaves rows that must never arrive.
 """
 
 from __future__ import annotations
 
 import argparse
+import itertools
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-from integration.proofs.interop import cases
+from integration.proofs.interop import cases, rows
 from integration.proofs.interop.cases import Case
-from integration.proofs.interop.client import OURS, TABLE, THEIRS, Client, ClientError, symbol
+from integration.proofs.interop.client import FRAME_ROWS, Client, ClientError
 from integration.proofs.runner import Run
 from questdb_sf import slots
 from tests.harness.ports import free_port
@@ -34,10 +36,7 @@ class Trial:
         self.failures: dict[str, str] = {}
 
     def run(self) -> None:
-        self._server.sql(
-            f"CREATE TABLE {TABLE} (ts TIMESTAMP, s SYMBOL CAPACITY 32768, slot LONG, n LONG, d DOUBLE)"
-            " TIMESTAMP(ts) PARTITION BY YEAR WAL"
-        )
+        rows.create(self._server)
         try:
             with Relay(self._server) as relay:
                 relay.open()
@@ -45,7 +44,7 @@ class Trial:
             self._each("last rows", self._write_last)
             self._kill(cases.KILLED)
             self._each("draining", self._drain)
-            for holder, other in ((OURS, THEIRS), (THEIRS, OURS)):
+            for holder, other in sorted({(case.writer, case.reader) for case in self._cases}):
                 self._exclude(holder, other)
         finally:
             self._kill(cases.KILLED, cases.CLOSED)
@@ -73,17 +72,17 @@ class Trial:
 
     def _open(self, client: Client, case: Case, addr: str, close_millis: int = 0) -> None:
         conf = (
-            f"ws::addr={addr};sf_dir={self._work};sender_id={self._slot(case).name};auto_flush=off;"
+            f"ws::addr={addr};sf_dir={self._work};sender_id={self._slot(case).name};"
             f"sf_max_segment_bytes={case.shape.segment};initial_connect_retry=async;"
             f"close_flush_timeout_millis={close_millis};"
         )
-        ours = f"sf_min_free_bytes=0;{case.shape.our_keys}" if client.who == OURS else ""
-        client.call("open", case.number, conf + ours)
+        keys = case.shape.keys if client.who == case.shape.keys_of else ""
+        client.call("open", case.number, conf + keys)
 
     @staticmethod
     def _write(client: Client, case: Case, step: int) -> None:
-        rows = case.shape.rows
-        client.call("write", case.number, step * rows, (step + 1) * rows, case.shape.distinct)
+        count = case.shape.rows
+        client.call("write", case.number, step * count, (step + 1) * count, case.shape.distinct)
 
     def _begin(self, case: Case, relay: str) -> None:
         """Writes the first rows, and leaves the slot open in the writer."""
@@ -109,6 +108,9 @@ class Trial:
     def _write_last(self, case: Case) -> None:
         writer = self._client(case.writer, case.ending)
         self._write(writer, case, 1)
+        if case.dies_in_transaction:
+            first = 3 * case.shape.rows
+            writer.call("write", case.number, first, first + FRAME_ROWS - 1, case.shape.distinct)
         if case.ending == cases.CLOSED:
             writer.call("close", case.number)
 
@@ -116,6 +118,7 @@ class Trial:
         report = slots.inspect(self._slot(case))
         assert report.verdict == slots.CLEAN, f"{report.verdict}: {report.reason}"
         assert report.waiting > 0, "nothing was left to drain"
+        self._check_dump(case)
         reader = self._client(case.reader)
         self._open(reader, case, self._server.addr, 60_000)
         self._write(reader, case, 2)
@@ -123,27 +126,51 @@ class Trial:
         reader.call("close", case.number)
         assert not list(self._slot(case).glob("*.sfa")), "segments are left"
 
+    def _check_dump(self, case: Case) -> None:
+        """The Python package, which reads slots without the engine, must show the writer's last rows."""
+        shown = {
+            row["n"]: row["s"]
+            for frame in slots.dump(self._slot(case), rows=True)
+            for block in frame["tables"]
+            for row in block["data"]
+        }
+        count = case.shape.rows
+        for n in range(count, 2 * count):
+            assert shown.get(n) == rows.symbol(n, case.shape.distinct), f"row {n}: {shown.get(n)}"
+        assert (3 * count in shown) == case.dies_in_transaction, "the uncommitted rows"
+
     def _exclude(self, holder: str, other: str) -> None:
-        case = Case(-1, holder, cases.CLOSED, cases.FRESH, cases.SHAPES[0])
+        case = Case(-1, holder, other, cases.CLOSED, cases.FRESH, cases.SHAPES[0])
+        what = f"the lock of {holder} against {other}"
         self._open(self._client(holder), case, self._nobody)
         try:
             self._open(self._client(other), case, self._nobody)
-            self.failures[f"the lock of {holder}"] = f"{other} opened the slot too"
+            self.failures[what] = f"{other} opened the slot too"
         except ClientError as error:
             if not any(word in str(error) for word in ("SLOT_LOCKED", "in use")):
-                self.failures[f"the lock of {holder}"] = str(error)
+                self.failures[what] = str(error)
         self._client(holder).call("close", case.number)
 
 
-def compare(server: ServerProcess, chosen: Iterable[Case]) -> tuple[int, int]:
-    """Returns the numbers of lost and of altered rows. A row may be there twice."""
-    server.settle(TABLE)
-    lost = altered = 0
-    for case in chosen:
-        found = server.sql(f"SELECT DISTINCT n, s, d FROM {TABLE} WHERE slot = {case.number}")
-        lost += len(set(range(3 * case.shape.rows)) - {row[0] for row in found})
-        altered += sum([s, d] != [symbol(n, case.shape.distinct), n / 8] for n, s, d in found)
-    return lost, altered
+def compare(server: ServerProcess, chosen: Iterable[Case]) -> dict[str, int]:
+    """Counts the wrong rows. A row that was never committed counts as altered.
+
+    A watermark may lag, so rows that were acknowledged before the writer ended may be duplicated.
+    """
+    wrong = dict.fromkeys(("lost", "altered", "duplicated"), 0)
+    for case, table in itertools.product(chosen, (rows.TABLE, rows.TYPED)):
+        server.settle(table)
+        wanted = rows.expected(table, 3 * case.shape.rows, case.shape.distinct)
+        found = rows.stored(server, table, case.number)
+        copies = Counter(row[0] for row in found)
+        acknowledged = case.shape.rows if case.history == cases.PARTLY else 0
+        altered = [row for row in found if row != wanted.get(row[0])]
+        if altered:
+            say(f"ALTERED {case}: {altered[0]}, not {wanted.get(altered[0][0])}")
+        wrong["lost"] += len(wanted.keys() - copies.keys())
+        wrong["altered"] += len(altered)
+        wrong["duplicated"] += sum(count - 1 for n, count in copies.items() if n >= acknowledged)
+    return wrong
 
 
 def outcome(server: ServerProcess, work: Path, chosen: Sequence[Case]) -> dict[str, int]:
@@ -152,15 +179,8 @@ def outcome(server: ServerProcess, work: Path, chosen: Sequence[Case]) -> dict[s
     trial.run()
     for what, why in trial.failures.items():
         say(f"FAILED {what}; {why}")
-    passed = [case.writer for case in chosen if str(case) not in trial.failures]
-    lost, altered = compare(server, chosen)
-    return {
-        "ours_to_theirs": passed.count(OURS),
-        "theirs_to_ours": passed.count(THEIRS),
-        "failed": len(trial.failures),
-        "lost": lost,
-        "altered": altered,
-    }
+    passed = Counter(case.direction for case in chosen if str(case) not in trial.failures)
+    return {**passed, "failed": len(trial.failures), **compare(server, chosen)}
 
 
 def arguments(parser: argparse.ArgumentParser) -> None:
@@ -168,7 +188,7 @@ def arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def prove(run: Run) -> None:
-    run.verdict.none_of("failed", "lost", "altered")
+    run.verdict.none_of("failed", "lost", "altered", "duplicated")
     (run.work / "sf").mkdir()
     chosen = [case for case in cases.every() if run.options.only in str(case)]
     run.verdict.add(outcome(run.server(), run.work / "sf", chosen))

@@ -14,9 +14,12 @@ def test_the_clients_drain_each_others_slots(server, tmp_path):
         case for case in cases.every() if case.shape.segment == "8k" and case.ending == cases.KILLED
     ]
     assert proof.outcome(server, tmp_path, chosen) == {
-        "ours_to_theirs": 9,
-        "theirs_to_ours": 5,
+        "ours_to_python": 9,
+        "python_to_ours": 5,
+        "ours_to_java": 19,
+        "java_to_ours": 15,
         "failed": 0,
         "lost": 0,
         "altered": 0,
+        "duplicated": 0,
     }
