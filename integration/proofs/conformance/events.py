@@ -172,12 +172,7 @@ def wrong(
     return problems
 
 
-def lacks(event: Event, cells: dict[str, Any]) -> bool:
-    """Whether a row has no value in the column that the event removes."""
-    return event.loses is not None and cells.get(event.loses) is None
-
-
 def may_be_lost(event: Event, cells: dict[str, Any], allowed: bool) -> bool:
     """Whether a row may lack the removed column's value. After a rename, the new column must have it."""
     moved = event.moves is None or cells.get(event.moves) == row(cells["n"])[str(event.loses)]
-    return allowed and lacks(event, cells) and moved
+    return allowed and cells.get(str(event.loses)) is None and moved

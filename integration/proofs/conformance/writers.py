@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
 import pyarrow as pa
+import pytest
 
 from integration.proofs.conformance.events import DAY_MICROS, row
 from integration.proofs.writer import Writer
@@ -15,7 +16,7 @@ from questdb_sf.sender import Sender
 from questdb_sf.slots import list_slots
 from tests.harness.sending import START, open_sender
 from tests.harness.server import ServerProcess
-from tests.harness.spark import write_stream
+from tests.harness.spark import assert_refused, finish, write_stream
 from tests.harness.waiting import eventually
 
 ARROW = pa.schema(
@@ -46,8 +47,11 @@ SPARK_OPTIONS = {
     "on_missing_table": "create",
     "frame_rows": "100",
 }
-FIRST_FRAMES_ROWS = 2 * 100
-"""The rows in the first frames that a stream's two lanes send after an event."""
+FIXES: dict[str, Callable[[Any], Any]] = {
+    "drop column": lambda frame: frame.drop("v"),
+    "rename column": lambda frame: frame.withColumnRenamed("v", "z"),
+}
+"""The events that stop a stream, and how its DataFrame changes before the restart."""
 
 
 class Lanes:
@@ -124,6 +128,13 @@ def arrow(numbers: range) -> pa.Table:
     return pa.Table.from_pylist([row(n) for n in numbers], ARROW)
 
 
+def assert_stops(query: Any) -> None:
+    """Asserts that a query fails because its table has lost the column ``v``."""
+    with pytest.raises(Exception, match="TABLE_MISMATCH") as raised:
+        finish(query)
+    assert_refused(raised.value, "TABLE_MISMATCH", "'v'", "dropped or renamed")
+
+
 class Stream:
     """A two-task streaming query that writes as fast as the sink allows."""
 
@@ -140,7 +151,13 @@ class Stream:
             .option("numPartitions", 2)
             .load()
         )
-        self.query = write_stream(rows.selectExpr(*SPARK_ROW), work / "checkpoint", chosen)
+        self._frame = rows.selectExpr(*SPARK_ROW)
+        self._start = lambda frame: write_stream(frame, work / "checkpoint", chosen)
+        self.query = self._start(self._frame)
+
+    def restart(self, change: Callable[[Any], Any]) -> None:
+        """Continues from the checkpoint with a changed DataFrame."""
+        self.query = self._start(change(self._frame))
 
     @property
     def done(self) -> int:

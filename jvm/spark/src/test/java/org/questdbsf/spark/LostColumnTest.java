@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import org.apache.spark.api.java.function.VoidFunction2;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -19,18 +20,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** A stream fails if a column that it writes disappears, and survives other changes. */
+/** A stream fails if a column that it writes disappears, and continues after a restart. */
 @ExtendWith(TestSpark.class)
 class LostColumnTest {
   private final String table = TestSpark.uniqueTable();
   @TempDir private Path work;
 
-  private StreamingQuery start(boolean inForeachBatch) throws Exception {
+  private StreamingQuery start(boolean inForeachBatch, String column) throws Exception {
     var writer =
         TestSpark.SESSION
             .readStream()
-            .text(Files.createDirectory(work.resolve("in")).toString())
-            .selectExpr("timestamp_seconds(int(value)) ts", "int(value) id", "1.5D dbl")
+            .text(Files.createDirectories(work.resolve("in")).toString())
+            .selectExpr(
+                "timestamp_seconds(int(value)) ts", "int(value) id", "value + 0.5D " + column)
             .writeStream()
             .option("checkpointLocation", work.resolve("checkpoint").toString());
     if (inForeachBatch) {
@@ -56,10 +58,14 @@ class LostColumnTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, RENAME COLUMN dbl TO amount", "true,  DROP COLUMN dbl;ADD COLUMN dbl DOUBLE"})
-  void theNextMicroBatchFails(boolean inForeachBatch, String loss) throws Exception {
+  @CsvSource({
+    "false, RENAME COLUMN dbl TO amount,           amount, 1.5 2.5 3.5",
+    "true,  DROP COLUMN dbl;ADD COLUMN dbl DOUBLE, dbl,    null null 3.5"
+  })
+  void theNextMicroBatchFailsUntilARestart(
+      boolean inForeachBatch, String loss, String column, String values) throws Exception {
     TestSpark.create(table, "");
-    StreamingQuery query = start(inForeachBatch);
+    StreamingQuery query = start(inForeachBatch, "dbl");
     write(query, 1);
     alter("DROP COLUMN sym;RENAME COLUMN txt TO note;ADD COLUMN n INT;ALTER COLUMN id TYPE DOUBLE");
     write(query, 2);
@@ -70,5 +76,16 @@ class LostColumnTest {
     assertEquals(ErrorCode.TABLE_MISMATCH, error.code());
     Errors.says(error.getMessage(), "'dbl'", "dropped or renamed");
     assertEquals(2, TestSpark.count(table));
+
+    StreamingQuery restarted = start(inForeachBatch, column);
+    restarted.processAllAvailable();
+    restarted.stop();
+
+    SERVER.awaitApplied(table);
+    assertEquals(
+        List.of(values.split(" ")),
+        SERVER.query("SELECT %s FROM %s".formatted(column, table)).stream()
+            .map(row -> String.valueOf(row[0]))
+            .toList());
   }
 }
