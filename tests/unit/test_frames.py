@@ -110,3 +110,17 @@ def test_a_hostile_dictionary_start_takes_no_memory() -> None:
     message = bytes.fromhex("51575031 01080000") + len(body).to_bytes(4, "little") + body
     with pytest.raises(frames.MalformedMessage, match="offset 12"):
         frames.decode(message)
+
+
+@pytest.mark.parametrize("code", ["13", "14", "15"])
+def test_only_a_decimal_column_of_nulls_may_have_any_scale(code: str) -> None:
+    """The Java client writes the scale 255 for such a column."""
+
+    def message(cells: str) -> bytes:
+        payload = bytes.fromhex(f"00 00 0174 01 01 0161 {code} {cells}")
+        return b"QWP1\x01\x08\x01\x00" + len(payload).to_bytes(4, "little") + payload
+
+    frames.validate(message("01 01 ff"))
+    assert frames.decode(message("01 01 ff")).tables[0].data == [{"a": None}]
+    with pytest.raises(frames.MalformedMessage, match="decimal scale 255"):
+        frames.decode(message("01 00 ff"))

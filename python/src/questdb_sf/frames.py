@@ -455,7 +455,7 @@ class _Decoder:
     def _decimals(self, width: int, count: int) -> list[Any]:
         at = self._pos
         scale = self._take(1)[0]
-        if scale > 76:
+        if count and scale > 76:  # the Java client gives a column of nulls the scale 255
             raise _malformed(at, f"decimal scale {scale}, at most 76")
         unscaled = [int.from_bytes(self._take(width), "little", signed=True) for _ in range(count)]
         return [format(Decimal(f"{value}E-{scale}"), "f") for value in unscaled]
