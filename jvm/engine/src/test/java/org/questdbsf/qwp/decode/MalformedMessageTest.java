@@ -1,5 +1,6 @@
 package org.questdbsf.qwp.decode;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -181,6 +182,11 @@ class MalformedMessageTest {
     assertEquals(offset, e.offset(), e.getMessage());
     assertEquals(Reason.PARSE, e.reason());
     assertTrue(allocated < 2_000_000, "allocated " + allocated);
+  }
+
+  @Test
+  void aDecimalColumnOfNullsMayHaveAnyScale() {
+    assertDoesNotThrow(() -> decode(message(8, 1, "00 00 0174 01 01 0161 13 01 01 ff")));
   }
 
   @Test

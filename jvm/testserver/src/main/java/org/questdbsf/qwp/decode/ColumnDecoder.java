@@ -38,7 +38,8 @@ final class ColumnDecoder {
           case DECIMAL64, DECIMAL128, DECIMAL256 -> {
             int at = in.at();
             int scale = in.readByte(what);
-            if (scale > QwpLimits.MAX_DECIMAL_SCALE) {
+            // The Java client gives a column of nulls the scale 255.
+            if (values > 0 && scale > QwpLimits.MAX_DECIMAL_SCALE) {
               throw in.fault(at, what + " has scale " + scale);
             }
             yield fixed(scale, in.take((long) values * type.width(), what));
