@@ -16,7 +16,8 @@ import org.questdbsf.runtime.Clock;
 
 /**
  * The times for which a table's partitions are read-only. A server acknowledges rows for them, and
- * then discards the rows. Times are microseconds since 1970.
+ * then discards the rows. From QuestDB 10.3 on, it suspends a table with deduplication keys
+ * instead. Times are microseconds since 1970.
  *
  * <p>Listing partitions makes the server read their directories. So it is not asked until a row is
  * older than the {@link #horizon}.
@@ -81,9 +82,9 @@ public record ReadOnlyPartitions(NavigableMap<Long, Long> ends, long unknownBefo
     if (mayContain(micros)) {
       throw new SfException(
           ErrorCode.VALUE_INVALID,
-          ("time %s is in a read-only partition: the server would acknowledge the row and discard"
-               + " it. Filter such rows, or make the partition writable; table_partitions() lists"
-               + " it")
+          ("time %s is in a read-only partition: the server would acknowledge the row, and then"
+               + " discard it or suspend the table. Filter such rows, or make the partition"
+               + " writable; table_partitions() lists it")
               .formatted(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)));
     }
   }

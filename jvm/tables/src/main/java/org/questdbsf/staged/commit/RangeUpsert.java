@@ -77,7 +77,7 @@ final class RangeUpsert {
     if (columnSql.isEmpty()) {
       return Optional.empty();
     }
-    // The server would silently discard rows that are upserted into read-only partitions.
+    // An upsert into a read-only partition loses its rows, or from 10.3 on suspends the table.
     if (target.partitions().readOnly().overlaps(staging.span())) {
       return Optional.empty();
     }

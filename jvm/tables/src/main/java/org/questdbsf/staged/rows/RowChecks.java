@@ -128,7 +128,7 @@ public record RowChecks(
     if (refused > 0) {
       throw Obstacle.of(
               ErrorCode.VALUE_INVALID,
-              "%s new rows are in read-only partitions, %s: the server would acknowledge and discard them"
+              "%s new rows are in read-only partitions, %s: the server would acknowledge them, and then discard them or suspend the table"
                   .formatted(refused, readOnly))
           .advising("Filter such rows, or make the partitions writable.");
     }
