@@ -36,6 +36,8 @@ public record FrameRefusal(Retryability retryability, String advice, boolean ofE
   private static final FrameRefusal NEW_CONNECTION =
       new FrameRefusal(Retryability.NEW_CONNECTION, "");
 
+  private static final String TABLE_LIMIT = "too many distinct tables, limit: ";
+
   private static final List<Known> KNOWN =
       List.of(
           new Known(
@@ -78,7 +80,7 @@ public record FrameRefusal(Retryability retryability, String advice, boolean ofE
               Category.INTERNAL_ERROR,
               "commit error: cached query plan cannot be used because table schema has changed [",
               NEW_CONNECTION),
-          new Known(Category.WRITE_ERROR, "too many distinct tables, limit: ", NEW_CONNECTION),
+          new Known(Category.WRITE_ERROR, TABLE_LIMIT, NEW_CONNECTION),
           new Known(Category.WRITE_ERROR, "dropped table discarded buffered rows", NEW_CONNECTION),
           new Known(Category.WRITE_ERROR, "renamed table discarded buffered rows", NEW_CONNECTION),
           new Known(Category.WRITE_ERROR, "table is being renamed", NEW_CONNECTION),
@@ -113,6 +115,11 @@ public record FrameRefusal(Retryability retryability, String advice, boolean ofE
       case DICTIONARY_GAP -> NEW_CONNECTION;
       default -> UNCLEAR;
     };
+  }
+
+  /** Whether a connection has reached the server's {@code qwp.max.tables.per.connection}. */
+  public static boolean isOfTableLimit(String text) {
+    return text.startsWith(TABLE_LIMIT);
   }
 
   /** Appends the advice, if any, to the server's message. */

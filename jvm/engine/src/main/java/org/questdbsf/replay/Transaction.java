@@ -46,6 +46,7 @@ public final class Transaction {
 
   private int turns;
   private int refusals;
+  private boolean hasTooManyTables;
   private Commit commit; // null until one is sent
   private Turn open; // null without a connection
   private Verdict verdict; // for the open turn; null until it is given
@@ -77,6 +78,11 @@ public final class Transaction {
   /** See {@link Turn#refusals}. */
   public synchronized int refusals() {
     return refusals;
+  }
+
+  /** Whether a server allows one connection fewer tables than the frames and messages have. */
+  public synchronized boolean hasTooManyTables() {
+    return hasTooManyTables;
   }
 
   /** The last committing message, or null. */
@@ -117,6 +123,11 @@ public final class Transaction {
   /** For the loop: the server has replied to that message. */
   public synchronized void answered() {
     commit = new Commit(commit.number, commit.host, /* answered= */ true);
+  }
+
+  /** For the loop: see {@link #hasTooManyTables}. */
+  public synchronized void exceededTableLimit() {
+    hasTooManyTables = true;
   }
 
   /** For the loop: counts a rejection of the producer's messages, and returns their number. */

@@ -205,6 +205,7 @@ public final class ExactAppend {
     if (turn.last() != null && turn.last().number() > settledCommits) {
       settleCommit(turn, outcomes, repeats);
     }
+    isStaged |= transaction.hasTooManyTables();
     isStaged |= pending.stream().anyMatch(part -> part.rows() >= markers.rowLimit());
     while (isStaged && !pending.isEmpty()) {
       rows.waiting(null);

@@ -9,6 +9,7 @@ import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
+import org.questdbsf.reject.FrameRefusal;
 import org.questdbsf.replay.Transaction;
 
 /**
@@ -160,12 +161,16 @@ final class Bracket {
   /**
    * Finds the frame that a server has rejected.
    *
-   * @throws Disconnect if the rejection concerns a table of the producer's messages, which the
-   *     producer repairs at its next turn
+   * @throws Disconnect if the rejection concerns a table of the producer's messages, or the number
+   *     of tables. The producer deals with either at its next turn.
    */
   RefusalHandler.Culprit culprit(ServerReply.Nack nack) throws Disconnect {
     if (closingSequence != Long.MAX_VALUE) {
       transaction.answered(); // the server ignores all messages after a rejected one
+    }
+    if (FrameRefusal.isOfTableLimit(nack.rawMessage())) {
+      transaction.exceededTableLimit();
+      throw Disconnect.planned("the transaction has too many tables for one connection");
     }
     long fsn = frames.get((int) nack.sequence());
     if (fsn != NO_FRAME) {

@@ -167,6 +167,22 @@ class ExactCommitTest extends ExactFixture {
     }
   }
 
+  /** With four tables, the server rejects a frame at a limit of 3, and the last marker at 5. */
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5, 6})
+  void moreTablesThanAConnectionTakesAreStaged(int limit) throws Exception {
+    server.script().maxTables(limit);
+    ExactWrite write =
+        new ExactWrite(pools, relay.addr(), HELD, "table_column", "who", "create_table", "on");
+    write.task(values(0, 4)).task(values(0, 4)).commit();
+    for (String name : List.of("w0", "w1", "w2", "w3")) {
+      server.awaitApplied(name);
+      assertEquals(2L, server.query("SELECT count() FROM " + name).get(0)[0]);
+      server.sql("DROP TABLE " + name);
+    }
+    assertEquals(List.of(), temporaryTables(""));
+  }
+
   @Test
   void anOutageAfterTheCommitNamesTheQueryThatDecides() throws Exception {
     relay.faults.add(Fault.LOSE_ANSWER);
