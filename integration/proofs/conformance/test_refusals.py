@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -13,6 +14,7 @@ from integration.proofs.conformance.events import exists
 from questdb_sf.errors import ErrorCode, QuestDBSfError
 from questdb_sf.sender import Micros
 from questdb_sf.spark import failure
+from tests.harness.every_write import assert_each_is_rejected, create_tables, writes
 from tests.harness.fixtures import NewServer
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
 from tests.harness.server import ServerProcess
@@ -196,6 +198,36 @@ def test_a_server_that_is_read_only(session: Any, new_server: NewServer, way: Wa
     assert error.code == ErrorCode.SERVER_REJECTED, error
     assert "read-only" in str(error)
     assert server.count("t") == 0
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("setting", ["QDB_READONLY", "QDB_HTTP_SECURITY_READONLY"])
+def test_every_write_names_a_read_only_server(
+    session: Any, new_server: NewServer, tmp_path: Path, setting: str
+) -> None:
+    server = new_server().start()
+    create_tables(server, "t")
+    # The marker tables now exist, so an append gets as far as its frames.
+    writes(session(), f"{setting}_a", "t", tmp_path, addr=server.addr)["append"]()
+    server.settle("t")
+    server.stop()
+    server = new_server(environment={setting: "true"}).start()
+    each = writes(session(), f"{setting}_b", "t", tmp_path, addr=server.addr)
+    assert_each_is_rejected(each, "The server is read-only")
+    assert server.count("t") == 3
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("tables", [4, 5, 20])
+def test_an_append_to_more_tables_than_a_connection_takes(
+    session: Any, new_server: NewServer, tables: int
+) -> None:
+    server = new_server(environment={"QDB_QWP_MAX_TABLES_PER_CONNECTION": "6"}).start()
+    columns = ("timestamp_seconds(id) ts", "id", f"concat('t', id % {tables}) name")
+    writer = session().range(3 * tables).selectExpr(*columns).write.format("questdb-sf")
+    writer.mode("append").save(addr=server.addr, table_column="name", timestamp="ts")
+    for number in range(tables):
+        server.assert_count(f"t{number}", 3)
 
 
 @BOTH_WAYS

@@ -27,6 +27,7 @@ class Keys(TypedDict, total=False):
     username: str | None
     password: str | None
     token: str | None
+    owned_by: str | None
     client_id: str | None
     sql_path: str | None
     record_types: bool | None

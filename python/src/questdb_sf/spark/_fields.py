@@ -55,6 +55,12 @@ class OptionFields:
     token: str | None = None
     """Bearer token, up to 64 KiB. Cannot be combined with username and password."""
 
+    owned_by: str | None = None
+    """Group, user or service account that gets the permissions on each table, view and column
+    that the connector creates. A user who logs in through OIDC must name one of their groups.
+    Requires QuestDB Enterprise 4.2.2 or later.
+    """
+
     client_cert: str | os.PathLike[str] | None = None
     """Client certificate and its chain, for a proxy that requires mutual TLS: a PEM, PKCS12 or
     JKS file of up to 4 MiB. Each process reads the file whenever it connects.

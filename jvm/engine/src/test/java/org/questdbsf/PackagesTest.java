@@ -52,7 +52,7 @@ class PackagesTest {
       message        convert error net qwp
       net.ws         net runtime
       net.query      net net.ws runtime
-      net.sql        error net net.query qwp qwp.result runtime
+      net.sql        error lexer net net.query qwp qwp.result runtime
       config         error net qwp runtime slot.log
       metadata       error lexer net net.sql qwp runtime
       admission      convert error metadata net net.sql qwp qwp.encode qwp.frame runtime

@@ -84,6 +84,10 @@ final class TableDdl {
       String problem = "cannot be checked: " + e.describeForUser();
       throw AdmissionDenied.of(false, ErrorCode.TABLE_MISSING, endpoint, table, problem, e);
     }
+    if (refused != null && refused.denial().isPresent()) {
+      String problem = "cannot be created: " + refused.describeForUser();
+      throw AdmissionDenied.of(true, ErrorCode.SERVER_REJECTED, endpoint, table, problem, refused);
+    }
     boolean terminal = refused != null && refused.isPermanent();
     String reason = refused == null ? "it still does not exist" : refused.describeForUser();
     String advice = terminal ? "create it manually or correct the options" : "will retry";

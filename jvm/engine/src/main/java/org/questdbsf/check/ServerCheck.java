@@ -134,6 +134,9 @@ public final class ServerCheck {
 
   private String transportAdvice(ConnectFailure failure, ServerProbe probe)
       throws InterruptedException {
+    if (failure.isOfOwner()) {
+      return "correct owned_by";
+    }
     if (failure.isOfHostName()) {
       return "list %s in http.allowed.hosts in server.conf, or use the server's IP address"
           .formatted(failure.endpoint().host());

@@ -5,6 +5,7 @@ import org.questdbsf.config.SenderConfig.DrainOrphans;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Owner;
 
 /** Validation rules that involve several keys or go beyond a range check. */
 final class ConfigRules {
@@ -15,6 +16,7 @@ final class ConfigRules {
 
   static void check(SenderConfig c) {
     authentication(c);
+    owner(c);
     clientId(c);
     sqlPath(c);
     tls(c);
@@ -45,6 +47,14 @@ final class ConfigRules {
       throw invalid(
           "username=%s contains a colon, which basic auth forbids; use another user or a token."
               .formatted(name));
+    }
+  }
+
+  private static void owner(SenderConfig c) {
+    if (c.isSet(ConnectKey.OWNED_BY) && !Owner.isValid((String) c.value(ConnectKey.OWNED_BY))) {
+      throw invalid(
+          "owned_by is blank, or has a control character or both kinds of quotation marks; give the"
+              + " name of a group, user or service account.");
     }
   }
 

@@ -124,6 +124,13 @@ public enum ConnectKey implements Option {
       none(),
       EVERYWHERE,
       "Bearer token, up to 64 KiB. Cannot be combined with username and password."),
+  OWNED_BY(
+      of(STRING),
+      none(),
+      EVERYWHERE,
+      "Group, user or service account that gets the permissions on each table, view and column that"
+          + " the connector creates. A user who logs in through OIDC must name one of their groups."
+          + " Requires QuestDB Enterprise 4.2.2 or later."),
   CLIENT_ID(
       of(STRING), is("questdb-sf"), EVERYWHERE, "Client name, sent in the X-QWP-Client-Id header."),
   SQL_PATH(

@@ -43,6 +43,7 @@ public final class ConnectString {
           "connection_listener_inbox_capacity",
           "initial_credit",
           "in_flight_window",
+          "keepalive_interval_millis",
           "max_batch_rows",
           "max_schemas_per_connection",
           "max_version",
@@ -54,6 +55,13 @@ public final class ConnectString {
           "pool_reap",
           "query_close_timeout_ms",
           "query_timeout_ms",
+          "replay_exec",
+          "schema_ttl_millis",
+          "schema_wait_millis",
+          "server_info_timeout_ms",
+          "symbol_dict_reset",
+          "symbol_dict_reset_max_wait_millis",
+          "symbol_dict_reset_threshold",
           "target",
           "zone");
 
@@ -62,7 +70,11 @@ public final class ConnectString {
 
   /** The values of {@link #REMOVED} keys that ask for what this client does anyway. */
   private static final Map<String, String> ALWAYS_SO =
-      Map.of("transaction", "off", "protocol_version", "auto", "qwp_ws_progress", "background");
+      Map.of(
+          "transaction", "off",
+          "protocol_version", "auto",
+          "qwp_ws_progress", "background",
+          "schema_mode", "auto");
 
   private static final String TOKEN_IN_FILE =
       "keep a current token in a file, and use token=${file:/path}, which is read at each connect";
@@ -87,7 +99,6 @@ public final class ConnectString {
           entry("azure_client_id", TOKEN_IN_FILE),
           entry("azure_credential", TOKEN_IN_FILE),
           entry("azure_resource", TOKEN_IN_FILE),
-          entry("owned_by", "remove it, and create the tables with their owner before you write"),
           entry("max_datagram_size", "remove it: it applies only to UDP"),
           entry("multicast_ttl", "remove it: it applies only to UDP"),
           entry("protocol_version", "remove it: the version is negotiated"),
@@ -98,6 +109,8 @@ public final class ConnectString {
           entry("request_timeout", "use ack_timeout_millis"),
           entry("request_min_throughput", "remove it: it applies only to HTTP"),
           entry("qwp_ws_progress", "remove it: frames are always sent in the background"),
+          entry(
+              "schema_mode", "remove it: values are checked whenever SQL can look up their table"),
           entry("transaction", "remove it: this client does not write deferred groups"));
 
   private final Map<ConnectKey, String> values = new EnumMap<>(ConnectKey.class);

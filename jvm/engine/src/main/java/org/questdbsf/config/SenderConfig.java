@@ -24,6 +24,7 @@ import org.questdbsf.net.ClientCertificate;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Owner;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.net.Tunnel;
 import org.questdbsf.qwp.QwpType;
@@ -222,7 +223,8 @@ public final class SenderConfig implements Serializable {
         value(ConnectKey.REQUEST_DURABLE_ACK).toString(),
         string(ConnectKey.CLIENT_ID),
         string(ConnectKey.SQL_PATH),
-        route());
+        route(),
+        optional(ConnectKey.OWNED_BY).map(Owner::new));
   }
 
   // Connection

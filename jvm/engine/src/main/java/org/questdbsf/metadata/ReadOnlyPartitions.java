@@ -83,8 +83,8 @@ public record ReadOnlyPartitions(NavigableMap<Long, Long> ends, long unknownBefo
       throw new SfException(
           ErrorCode.VALUE_INVALID,
           ("time %s is in a read-only partition: the server would acknowledge the row, and then"
-               + " discard it or suspend the table. Filter such rows, or make the partition"
-               + " writable; table_partitions() lists it")
+                  + " discard it or suspend the table. Filter such rows, or make the partition"
+                  + " writable; table_partitions() lists it")
               .formatted(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)));
     }
   }

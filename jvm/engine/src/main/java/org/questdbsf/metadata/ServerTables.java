@@ -177,6 +177,9 @@ public final class ServerTables {
       Thread.currentThread().interrupt();
       throw new SfException(ErrorCode.CONNECT_FAILED, "interrupted while asking " + hosts, e);
     } catch (ConnectFailure e) {
+      if (e.getCause() instanceof SqlFailure cause && cause.denial().isPresent()) {
+        throw new SfException(ErrorCode.SERVER_REJECTED, e.getMessage() + ".", cause);
+      }
       boolean denied = e.kind() == ConnectFailure.Kind.AUTH;
       String advice = "Check addr, and that the server is running";
       if (denied) {

@@ -39,6 +39,7 @@ public final class ConnectFailure extends Exception implements CauseKind.Carrier
   private CauseKind causeKind;
   private boolean hungUp;
   private boolean ofProxy;
+  private boolean ofOwner;
   private boolean ofHostName;
   private boolean awaitsRotation;
 
@@ -80,6 +81,16 @@ public final class ConnectFailure extends Exception implements CauseKind.Carrier
 
   public boolean isOfProxy() {
     return ofProxy;
+  }
+
+  /** Marks a server's rejection of {@code owned_by}, whose message has all the advice. */
+  public ConnectFailure ofOwner() {
+    ofOwner = true;
+    return causedBy(CauseKind.OTHER);
+  }
+
+  public boolean isOfOwner() {
+    return ofOwner;
   }
 
   ConnectFailure ofHostName() {

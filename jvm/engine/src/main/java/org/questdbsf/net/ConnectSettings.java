@@ -2,6 +2,7 @@ package org.questdbsf.net;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Connection settings shared by all endpoints.
@@ -17,6 +18,7 @@ import java.util.Objects;
  * @param clientId value of {@code X-QWP-Client-Id}: language/version
  * @param sqlPath where the server takes SQL, or {@link #SQL_OFF}
  * @param route chooses a forward proxy
+ * @param owner the value of {@code owned_by}
  */
 public record ConnectSettings(
     List<Endpoint> endpoints,
@@ -28,7 +30,8 @@ public record ConnectSettings(
     String tiers,
     String clientId,
     String sqlPath,
-    Tunnel.Route route) {
+    Tunnel.Route route,
+    Optional<Owner> owner) {
   public static final String DEFAULT_SQL_PATH = "/exec";
   public static final String SQL_OFF = "off";
 
@@ -72,7 +75,8 @@ public record ConnectSettings(
         String.valueOf(requestDurableAck),
         clientId,
         DEFAULT_SQL_PATH,
-        Tunnel.Route.DIRECT);
+        Tunnel.Route.DIRECT,
+        Optional.empty());
   }
 
   public boolean requestDurableAck() {
@@ -84,7 +88,17 @@ public record ConnectSettings(
     int connect = (int) Math.min(millis, connectTimeoutMillis);
     int auth = (int) Math.min(millis, authTimeoutMillis);
     return new ConnectSettings(
-        endpoints, tls, tlsSettings, credentials, connect, auth, tiers, clientId, sqlPath, route);
+        endpoints,
+        tls,
+        tlsSettings,
+        credentials,
+        connect,
+        auth,
+        tiers,
+        clientId,
+        sqlPath,
+        route,
+        owner);
   }
 
   /** Returns a copy that waits at least this long for an answer. */
@@ -99,7 +113,8 @@ public record ConnectSettings(
         tiers,
         clientId,
         sqlPath,
-        route);
+        route,
+        owner);
   }
 
   /** Returns these settings for one of their endpoints. */
@@ -114,7 +129,8 @@ public record ConnectSettings(
         tiers,
         clientId,
         sqlPath,
-        route);
+        route,
+        owner);
   }
 
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */
@@ -129,7 +145,8 @@ public record ConnectSettings(
         tiers,
         clientId,
         sqlPath,
-        route);
+        route,
+        owner);
   }
 
   /** Omits the credentials. */

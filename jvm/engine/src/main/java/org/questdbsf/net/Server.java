@@ -49,6 +49,7 @@ public final class Server {
     List<Object> login =
         Arrays.asList(
             settings.credentials(),
+            settings.owner(),
             settings.sqlPath(),
             settings.tls(),
             tls.verify(),

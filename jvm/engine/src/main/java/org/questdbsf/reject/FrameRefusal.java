@@ -1,6 +1,7 @@
 package org.questdbsf.reject;
 
 import java.util.List;
+import org.questdbsf.net.WriteDenial;
 
 /**
  * Classifies an error frame by whether resending can help. Uses only the status and the message
@@ -69,10 +70,6 @@ public record FrameRefusal(Retryability retryability, String advice, boolean ofE
                       + " (line.auto.create.new.columns).")),
           new Known(
               Category.SCHEMA_MISMATCH, "invalid column name [", permanent("Rename the column.")),
-          new Known(
-              Category.SECURITY_ERROR,
-              "replica access is read-only",
-              permanent("This server is read-only (readonly=true); set addr to a writable one.")),
           new Known(Category.WRITE_ERROR, "designated timestamp", PERMANENT),
           new Known(Category.WRITE_ERROR, "invalid GeoHash column type: ", PERMANENT),
           new Known(Category.WRITE_ERROR, "cannot convert invalid UTF-8 sequence", PERMANENT),
@@ -109,7 +106,9 @@ public record FrameRefusal(Retryability retryability, String advice, boolean ofE
       }
     }
     return switch (category) {
-      case SCHEMA_MISMATCH, PARSE_ERROR, SECURITY_ERROR -> PERMANENT;
+      case SCHEMA_MISMATCH, PARSE_ERROR -> PERMANENT;
+      case SECURITY_ERROR ->
+          WriteDenial.of(text).map(denial -> permanent(denial.fix() + ".")).orElse(PERMANENT);
       case NOT_WRITABLE -> TRANSIENT;
       // A new connection resends the whole dictionary.
       case DICTIONARY_GAP -> NEW_CONNECTION;

@@ -115,7 +115,8 @@ class ConnectStringTest {
           ws::addr=h;catchup_cap_gap_min_escalation_window_millis=1 | catchup_cap | use catch_up_cap_gap_min
           ws::addr=h;transaction=on   | 'transaction' | does not write deferred
           wss::addr=h;token_provider=azure;azure_resource=r | 'azure_resource' is not supported | token=${file:
-          ws::addr=h;token=t;owned_by=ops | 'owned_by' is not supported | create the tables
+          ws::addr=h;schema_mode=strict | 'schema_mode' is not supported | values are checked
+          ws::addr=h;schema_mode=off | 'schema_mode' is not supported | remove it
           ws::addr=h;max_datagram_size=1400 | 'max_datagram_size' is not supported | UDP
           ws::addr=h;protocol_version=2 | 'protocol_version' | negotiated
           wss::addr=h;tls_ca=pem_file | tls_ca | tls_roots
@@ -172,6 +173,15 @@ class ConnectStringTest {
     for (String key : ConnectString.IGNORED) {
       assertEquals(List.of(key), ConnectString.of("ws::addr=h;" + key + "=1", Set.of()).ignored());
     }
+  }
+
+  @Test
+  void theKeysThatTuneTheJavaAndGoClientsAreAccepted() {
+    String keys =
+        "keepalive_interval_millis=30000;symbol_dict_reset=on;symbol_dict_reset_threshold=1;"
+            + "symbol_dict_reset_max_wait_millis=1;schema_mode=auto;schema_ttl_millis=1;"
+            + "schema_wait_millis=1;server_info_timeout_ms=1;replay_exec=off;";
+    assertEquals(ConnectString.parse("ws::addr=h;"), ConnectString.parse("ws::addr=h;" + keys));
   }
 
   @Test

@@ -38,6 +38,7 @@ class KeysReachTest {
     other("proxy", "http://p:1");
     other("proxy_username", "me", "proxy=p:1;proxy_password=p;");
     other("proxy_password", "p", "proxy=p:1;proxy_username=me;");
+    other("owned_by", "ops");
     other("client_id", "me");
     other("sql_path", "/qdb/exec");
     for (String size : List.of("init_buf_size", "frame_bytes", "sf_min_free_bytes")) {
@@ -112,6 +113,7 @@ class KeysReachTest {
     seen.put("rootsPassword", password == null ? "" : new String(password));
     seen.put("client", config.tlsSettings().client());
     seen.put("tunnel", config.connectSettings().route().to(config.endpoints().get(0), false));
+    seen.put("owner", config.connectSettings().owner());
     seen.put("sqlPath", config.connectSettings().sqlPath());
     seen.put("connectSettings", config.connectSettings().clientId());
     for (ConnectKey key : ConnectKey.values()) {

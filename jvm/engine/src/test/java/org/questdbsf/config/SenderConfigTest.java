@@ -108,6 +108,7 @@ class SenderConfigTest {
           addr=h;tls_roots_password=hunter2          | CONFIG_CONFLICT | tls_roots_password | wss
           addr=h;sender_id=a/b                       | CONFIG_INVALID_VALUE | sender_id=a/b | letters
           addr=h;sql_path=exec                       | CONFIG_INVALID_VALUE | sql_path | off
+          addr=h;owned_by= ;                         | CONFIG_INVALID_VALUE | owned_by | group
           addr=h;client_id= app                      | CONFIG_INVALID_VALUE | client_id | ASCII
           addr=h;sender_id=..                        | CONFIG_INVALID_VALUE | sender_id=.. | letters
           addr=h;sender_id=a\\b                      | CONFIG_INVALID_VALUE | sender_id=a | letters

@@ -32,6 +32,8 @@ class FrameRefusalTest {
           5 | delta symbol dictionary size exceeds limit: 1000001
           6 | failed to create table update details for: a/b
           8 | replica access is read-only
+          8 | Write permission denied
+          8 | external users must name one of their groups as the owner
           9 | designated timestamp before 1970-01-01 is not allowed
           9 | designated timestamp beyond 9999-12-31 is not allowed
           9 | designated timestamp column cannot be NULL

@@ -150,7 +150,7 @@ public final class ReferencePages {
         ## Connect strings of other clients
 
         A `ws` or `wss` string of QuestDB's own clients works for the sink and for `Sender`, unless it has
-        an [unsupported key](#unsupported-keys). Keys for queries and pools are ignored with a warning.
+        an [unsupported key](#unsupported-keys). Keys that only tune those clients, such as their pools, are ignored with a warning.
         Without an address, the sink reads the string in the driver's `QDB_CLIENT_CONF`; set it before
         Spark starts. These keys differ:
 
@@ -177,7 +177,7 @@ public final class ReferencePages {
         ### Unsupported keys
 
         A connect string with one of these keys fails with `CONFIG_UNKNOWN_KEY`. The exceptions are
-        `transaction=off`, `protocol_version=auto` and `qwp_ws_progress=background`, which are accepted.
+        `transaction=off`, `protocol_version=auto`, `schema_mode=auto` and `qwp_ws_progress=background`, which are accepted.
 
         | Key | What to do |
         |---|---|

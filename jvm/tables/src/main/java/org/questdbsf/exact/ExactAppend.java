@@ -163,9 +163,7 @@ public final class ExactAppend {
   }
 
   private void requireHope(SqlFailure e, Wait failing) {
-    if (MarkerTables.isForbidden(e)) {
-      throw MarkerTables.unavailable(tables(), e.describe());
-    }
+    MarkerTables.requireAllowed(tables(), e);
     if (e.isStatementError()) {
       throw new SfException(
           ErrorCode.SERVER_REJECTED,

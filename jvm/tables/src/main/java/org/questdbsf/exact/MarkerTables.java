@@ -141,13 +141,21 @@ public final class MarkerTables {
     }
   }
 
-  /** Whether the login lacks a permission, or has never been able to run SQL. */
-  public static boolean isForbidden(SqlFailure e) {
-    return e.isDenied() || e.isNoSql() && !e.isWithdrawn();
+  /**
+   * Throws if the server denies the write, or the login lacks a permission or has never had SQL.
+   */
+  public static void requireAllowed(String target, SqlFailure e) {
+    if (e.denial().isPresent()) {
+      throw new SfException(
+          ErrorCode.SERVER_REJECTED, "Cannot write to %s: %s.".formatted(target, e.describe()), e);
+    }
+    if (e.isDenied() || e.isNoSql() && !e.isWithdrawn()) {
+      throw unavailable(target, e.describe());
+    }
   }
 
   /** The error for a login that cannot use these tables, or the staging tables. */
-  public static SfException unavailable(String target, String cause) {
+  static SfException unavailable(String target, String cause) {
     return new SfException(
         ErrorCode.ATOMIC_UNAVAILABLE,
         "Cannot write to %s exactly once: %s. No row was stored. Grant the user CREATE TABLE, and SELECT on the table. A table with deduplication keys needs only SELECT. To accept duplicates after a retry, set atomic=off."
@@ -238,7 +246,7 @@ public final class MarkerTables {
     try {
       db.rows(ddl + ttl(table) + " WAL");
     } catch (SqlFailure e) {
-      if (!e.isStatementError()) {
+      if (!e.isStatementError() || e.denial().isPresent()) {
         throw e;
       }
       db.rows(ddl + " WAL"); // a server with storage policies may allow no TTL
@@ -451,7 +459,7 @@ public final class MarkerTables {
         create(begun());
         return;
       } catch (SqlFailure e) {
-        if (!e.isOfServer() || e.isDenied() || wait.isOver()) {
+        if (!e.isOfServer() || e.isDenied() || e.denial().isPresent() || wait.isOver()) {
           throw e;
         }
       }

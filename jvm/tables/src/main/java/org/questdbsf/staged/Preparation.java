@@ -56,8 +56,11 @@ final class Preparation {
     try {
       return Retry.within(timeoutMillis).first(sql.server(), hosts, this::prepareOn);
     } catch (ConnectFailure e) {
-      throw Ending.before(
-          request.withoutStaging(anyHostRefused, e.getMessage()), request, lastHost);
+      Obstacle obstacle =
+          e.getCause() instanceof SqlFailure cause && cause.denial().isPresent()
+              ? request.withoutStaging(cause)
+              : request.withoutStaging(anyHostRefused, e.getMessage());
+      throw Ending.before(obstacle, request, lastHost);
     } catch (Obstacle e) { // there is no lock or staged row yet to ask about
       throw Ending.before(e, request, lastHost);
     }

@@ -41,11 +41,15 @@ record StatementErrors(
     if (!rejected || said != null && said.contains(STILL_QUEUED)) {
       return unknown(describe(failure));
     }
+    if (failure.denial().isPresent()) {
+      return new SfException(
+          ErrorCode.SERVER_REJECTED,
+          "%s rejected the statement: %s.".formatted(host, statement.masked(said)));
+    }
     if (status == 401 || status == 403) {
       return new SfException(
           ErrorCode.AUTH_FAILED,
-          ("the statement was denied: %s. Check the credentials and the user's permissions, and"
-                  + " that the server is not read-only.")
+          "the statement was denied: %s. Check the credentials and the user's permissions."
               .formatted(describe(failure)));
     }
     if (!failure.isOfServer()) {

@@ -42,7 +42,7 @@ final class Anonymizer {
       Stream.of(endpoint.toString(), endpoint.authority(), endpoint.host()).forEach(this::hide);
       hideProxy(config, endpoint);
     }
-    Stream.of(ConnectKey.USERNAME, ConnectKey.PROXY_USERNAME)
+    Stream.of(ConnectKey.USERNAME, ConnectKey.PROXY_USERNAME, ConnectKey.OWNED_BY)
         .filter(config::isSet)
         .map(config.asMap()::get)
         .forEach(this::hide);

@@ -71,10 +71,12 @@ class StatementRunTest extends WithTestServer {
     gateway.answer("once", new Answer(429, "slow down"));
     fails(ErrorCode.CONNECT_FAILED, "DROP TABLE once");
     gateway.answer("once", Answer.error(403, "Write permission denied"));
+    fails(ErrorCode.SERVER_REJECTED, "DROP TABLE once");
+    gateway.answer("once", Answer.error(403, "Access denied for writer [DROP TABLE]"));
     fails(ErrorCode.AUTH_FAILED, "DROP TABLE once");
     gateway.answer("once", Answer.error(400, "table busy"));
     fails(ErrorCode.QUERY_FAILED, "DROP TABLE once");
-    assertEquals(2L * lost.size() + 3, sent("once"));
+    assertEquals(2L * lost.size() + 4, sent("once"));
   }
 
   @Test

@@ -175,7 +175,7 @@ final class Failover {
     if (kind == Kind.AUTH && context.parts.defaults().has(Behavior.HALT_ON_FIRST_AUTH_FAILURE)) {
       throw authFailed(failure.getMessage(), failure);
     }
-    if (failure.awaitsRotation()) {
+    if (failure.awaitsRotation() || failure.isOfOwner()) {
       return tryAnother(failure);
     }
     return tryAnother(kind, failure.getMessage(), failure.causeKind());
@@ -282,7 +282,7 @@ final class Failover {
         && context.config.initialConnect() == InitialConnect.OFF) {
       boolean advised =
           round.only(Kind.MISCONFIGURED)
-              && round.failures().stream().allMatch(ConnectFailure::isOfProxy);
+              && round.failures().stream().allMatch(e -> e.isOfProxy() || e.isOfOwner());
       throw failed(
           ErrorCode.CONNECT_FAILED,
           "no server accepted a connection (%s)%s"

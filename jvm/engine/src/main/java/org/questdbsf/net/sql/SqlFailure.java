@@ -1,12 +1,14 @@
 package org.questdbsf.net.sql;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.questdbsf.error.CauseKind;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.WriteDenial;
 import org.questdbsf.runtime.StandIns;
 
 /**
@@ -87,6 +89,7 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
   boolean unsent; // the TLS handshake failed, so the server has not seen the request
   boolean tooLarge; // a result over QWP
   boolean undecoded; // a result over QWP has a type that QwpValues lacks
+  boolean isOfOwner; // the server has rejected the clause that OwnedBy added
   int position = -1;
 
   /** Creates a failure without an error text from the server. */
@@ -164,14 +167,35 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
     return httpStatus;
   }
 
+  /** The denial behind this failure. Each text of the failure then ends with the denial's fix. */
+  public Optional<WriteDenial> denial() {
+    return isOfOwner
+        ? Optional.of(WriteDenial.OWNER_REJECTED)
+        : Optional.ofNullable(rawMessage).flatMap(text -> WriteDenial.of(reason()));
+  }
+
+  /** The message for a caller that shows the denial's fix in a place of its own. */
+  public String withoutFix() {
+    return super.getMessage();
+  }
+
+  private String withFix(String text) {
+    return denial().map(denial -> text + ". " + denial.fix()).orElse(text);
+  }
+
+  @Override
+  public String getMessage() {
+    return withFix(super.getMessage());
+  }
+
   /** The server's text, sanitized for display; null if there was no readable text. */
   public String serverMessage() {
-    return serverMessage;
+    return serverMessage == null ? null : withFix(serverMessage);
   }
 
   /** The server's message and HTTP status, or the client's message if there was no response. */
   public String describe() {
-    String text = serverMessage == null ? getMessage() : serverMessage;
+    String text = serverMessage == null ? getMessage() : serverMessage();
     return httpStatus == 0 ? text : "HTTP " + httpStatus + ", " + text;
   }
 

@@ -72,7 +72,13 @@ public final class SqlOnce {
   public SqlResult run(String sql) throws SqlFailure, SentFailure, InterruptedException {
     client.query(host, PROBE); // finds the path, and waits for a rotated secret
     String path = new SqlPaths(client.path(), client.server().host(host)).preferred();
-    return fitsUrl(sql, path) ? overHttp(new Request(sql, null, true, path)) : overQwp(sql);
+    OwnedBy owned = OwnedBy.of(sql, settings.owner());
+    String sent = owned.sql();
+    try {
+      return fitsUrl(sent, path) ? overHttp(new Request(sent, null, true, path)) : overQwp(sent);
+    } catch (SentFailure e) {
+      throw e.failure == null ? e : new SentFailure(owned.explain(e.failure));
+    }
   }
 
   /** Proxies and servers have their own limits, so a query of the same length tries them. */

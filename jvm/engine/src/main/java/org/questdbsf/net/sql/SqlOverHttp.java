@@ -266,10 +266,11 @@ public final class SqlOverHttp {
 
   private SqlResult watched(Endpoint endpoint, Request request)
       throws SqlFailure, InterruptedException {
+    OwnedBy owned = OwnedBy.of(request.sql(), settings.owner());
     try {
-      return route(endpoint, request);
+      return route(endpoint, new Request(owned.sql(), request.limit(), request.costly()));
     } catch (SqlFailure e) {
-      FailureListeners.tell(context, request.sql(), e);
+      FailureListeners.tell(context, request.sql(), owned.explain(e));
       throw e;
     }
   }

@@ -6,10 +6,11 @@
  * <p>{@code SqlOverQwp} answers the statements that are too long for a URL. {@code QwpStatement}
  * runs one, and {@code QwpValues} converts its rows.
  *
- * <p>{@link org.questdbsf.net.sql.SqlOnce} sends a user's statement, and never repeats it.
+ * <p>{@link org.questdbsf.net.sql.SqlOnce} sends a user's statement, and never repeats it. {@code
+ * OwnedBy} adds the owner to the statements of both.
  *
- * <p>May depend on: {@code error}, {@code qwp}, {@code qwp.result}, {@code net}, {@code net.query},
- * {@code runtime}.
+ * <p>May depend on: {@code error}, {@code lexer}, {@code qwp}, {@code qwp.result}, {@code net},
+ * {@code net.query}, {@code runtime}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.net.sql;

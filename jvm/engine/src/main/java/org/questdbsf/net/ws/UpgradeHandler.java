@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Owner;
 
 /** The upgrade to {@code /write/v4}, which also agrees on acknowledgements and message size. */
 final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
@@ -33,6 +34,7 @@ final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
     if (settings.requestDurableAck()) {
       headers.set("X-QWP-Request-Durable-Ack", settings.tiers());
     }
+    settings.owner().ifPresent(owner -> headers.set(Owner.HEADER, owner.headerValue()));
     return super.sendRequest(ctx, headers);
   }
 
@@ -47,6 +49,11 @@ final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
               + "); local needs QuestDB 10.2 with cairo.commit.mode=adaptive, on needs QuestDB"
               + " Enterprise with replication, and replicated needs that from 4.2";
       fail(failure(Kind.DURABLE_NOT_GRANTED, 101, what, null));
+      return;
+    }
+    String owner = settings.owner().map(Owner::headerValue).orElse(null);
+    if (owner != null && !owner.equals(headers.get(Owner.HEADER))) {
+      fail(ownerRejected(101, "the server has not confirmed owned_by"));
       return;
     }
     int cap = number(headers.get("X-QWP-Max-Batch-Size", "0"));

@@ -22,6 +22,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
 import org.questdbsf.net.ProxyRefusal;
+import org.questdbsf.net.WriteDenial;
 
 /**
  * Performs the WebSocket upgrade to a QWP path and interprets the response
@@ -147,12 +148,16 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
                 sanitizer.clean(response.status().toString()),
                 role.isEmpty() ? "" : ", role " + role,
                 text.isEmpty() ? "" : ": " + text);
+    if (WriteDenial.of(text).equals(Optional.of(WriteDenial.OWNER_REJECTED))) {
+      return ownerRejected(status, message);
+    }
     Optional<String> advice =
         mayPass(status) ? Optional.empty() : ProxyRefusal.advice(response, endpoint, settings);
     if (status == 401 || status == 403) {
       String hint =
           advice.orElse("check username and password, or token, including any trailing whitespace");
-      return failure(Kind.AUTH, status, message + "; " + hint, null);
+      String owner = status == 403 && settings.owner().isPresent() ? ", and check owned_by" : "";
+      return failure(Kind.AUTH, status, message + "; " + hint + owner, null);
     }
     if (advice.isPresent()) {
       return failure(Kind.MISCONFIGURED, status, message + "; " + advice.get(), null).ofProxy();
@@ -170,6 +175,12 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
               : "; use the HTTP port of QuestDB 10 or newer, which speaks QWP";
     }
     return failure(mayPass(status) ? Kind.TRANSPORT : Kind.MISCONFIGURED, status, message, null);
+  }
+
+  /** A sender that has worked before waits, as for an older server after a failover. */
+  final ConnectFailure ownerRejected(int status, String what) {
+    String message = what + ". " + WriteDenial.OWNER_REJECTED.fix();
+    return failure(Kind.MISCONFIGURED, status, message, null).ofOwner();
   }
 
   final ConnectFailure failure(Kind kind, int status, String what, Throwable cause) {

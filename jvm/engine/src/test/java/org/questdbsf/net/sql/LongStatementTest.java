@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -33,7 +34,8 @@ class LongStatementTest extends WithTestServer {
             "false",
             "t/1",
             path,
-            Tunnel.Route.DIRECT));
+            Tunnel.Route.DIRECT,
+            Optional.empty()));
   }
 
   private static String padded(String sql, int bytes) {

@@ -121,8 +121,8 @@ public final class OptionDraft {
       leaveToUser();
     } else if (key.equals("query") || key.matches("store_and_forward|sf_fsync.*")) {
       leaveToUser(); // without these, the write would store other rows, or keep them less safely
-    } else if (key.matches("token_provider|azure_.*|owned_by") && isOfSenders(key)) {
-      leaveToUser(); // without these, it would have no credentials, or give tables another owner
+    } else if (key.matches("token_provider|azure_.*") && isOfSenders(key)) {
+      leaveToUser(); // without these, it would have no credentials
     } else if (!isOfSenders(key) && ReadOption.named(key).isEmpty()) {
       respell(key, value);
     }

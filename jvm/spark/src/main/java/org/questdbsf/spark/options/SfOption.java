@@ -61,6 +61,7 @@ public enum SfOption implements Option {
   USERNAME(ConnectKey.USERNAME),
   PASSWORD(ConnectKey.PASSWORD),
   TOKEN(ConnectKey.TOKEN),
+  OWNED_BY(ConnectKey.OWNED_BY),
   CLIENT_CERT(ConnectKey.CLIENT_CERT),
   CLIENT_KEY(ConnectKey.CLIENT_KEY),
   CLIENT_KEY_PASSWORD(ConnectKey.CLIENT_KEY_PASSWORD),

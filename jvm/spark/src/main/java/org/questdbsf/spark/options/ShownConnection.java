@@ -18,7 +18,7 @@ public final class ShownConnection {
   public static final String UNKNOWN = "CONNECT_STRING";
 
   private static final Set<ConnectKey> KEYS =
-      Set.copyOf(EnumSet.range(ConnectKey.TLS_VERIFY, ConnectKey.TOKEN));
+      Set.copyOf(EnumSet.range(ConnectKey.TLS_VERIFY, ConnectKey.OWNED_BY));
 
   private ShownConnection() {}
 

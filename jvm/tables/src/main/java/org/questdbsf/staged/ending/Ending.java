@@ -238,9 +238,10 @@ public record Ending(
       String table = reason().contains("table " + named) ? "The table" : "Table " + named;
       return "%s%s. %s is unchanged. %s".formatted(reason(), kept, table, ownAdvice().get());
     }
+    boolean isDenied = outcome.failure() instanceof SqlFailure e && e.denial().isPresent();
     String state = createsTarget ? "was not created" : "was not changed and keeps its rows";
-    return "table '%s' %s: %s%s. Run the write again."
-        .formatted(names.target(), state, reason(), kept);
+    return "table '%s' %s: %s%s. %s the write again."
+        .formatted(names.target(), state, reason(), kept, isDenied ? "Then run" : "Run");
   }
 
   /** Except for a merge, only a conflict fails a write that has made its whole change. */

@@ -67,6 +67,12 @@ public record StagedRequest(StagingTables names, Replaced replaced, IfNameTaken 
 
   /** As the above, for a statement that has failed. */
   public Obstacle withoutStaging(SqlFailure failure) {
+    if (failure.denial().isPresent()) {
+      return Obstacle.of(
+              ErrorCode.SERVER_REJECTED,
+              "cannot write to table '%s': %s".formatted(table(), failure.withoutFix()))
+          .advising(failure.denial().get().fix() + ".");
+    }
     return withoutStaging(failure.httpStatus() != 0, failure.getMessage());
   }
 }

@@ -445,6 +445,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /** The error code for a failed statement. The status 0 means that no response came. */
   public static ErrorCode code(SqlFailure e) {
+    if (e.denial().isPresent()) {
+      return ErrorCode.SERVER_REJECTED;
+    }
     return e.httpStatus() == 0 ? ErrorCode.CONNECT_FAILED : ErrorCode.TABLE_MISMATCH;
   }
 

@@ -50,6 +50,7 @@ public final class Sandbox implements AutoCloseable {
           ConnectKey.USERNAME,
           ConnectKey.PASSWORD,
           ConnectKey.TOKEN,
+          ConnectKey.OWNED_BY,
           ConnectKey.CLIENT_ID,
           ConnectKey.SQL_PATH,
           ConnectKey.CONNECT_TIMEOUT,

@@ -41,7 +41,7 @@ final class ConnectRefusal {
     if (first.getCause() instanceof SfException e && e.code() == ErrorCode.SECRET_UNRESOLVED) {
       return new SfException(e.code(), withAdvice(e.detail()), first);
     }
-    boolean waitMayHelp = !round.only(Kind.WRONG_PORT);
+    boolean waitMayHelp = !round.only(Kind.WRONG_PORT) && !first.isOfOwner();
     String message = waitMayHelp ? withAdvice(round.describe()) : round.describe() + ".";
     // A wrong port as the cause makes the error show a corrected statement.
     ConnectFailure cause =

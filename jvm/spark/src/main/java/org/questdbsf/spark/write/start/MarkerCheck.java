@@ -40,9 +40,7 @@ final class MarkerCheck {
         MarkerTables.prepare(sql, host);
       }
     } catch (SqlFailure e) {
-      if (MarkerTables.isForbidden(e)) {
-        throw MarkerTables.unavailable(options.target(), e.describe());
-      }
+      MarkerTables.requireAllowed(options.target(), e);
       LOG.debug("Cannot prepare the marker tables yet.", e);
     }
   }
