@@ -23,7 +23,7 @@ def save(server: QuestDb, prefix: str, file: Path) -> None:
     for name in names(server, prefix):
         server.await_applied(name)
         kind = "MATERIALIZED VIEW" if name in views else "TABLE"
-        number, directory = _place(server, name)
+        number, directory = place(server, name)
         tables[name] = {
             "ddl": server.sql(f'SHOW CREATE {kind} "{name}"')[0][0],
             "id": number,
@@ -46,27 +46,30 @@ def restore(server: QuestDb, file: Path) -> None:
     places, identities = {}, {}
     for name, table in saved["tables"].items():
         server.sql(table["ddl"])
-        number, directory = places[table["id"]] = _place(server, name)
+        number, directory = places[table["id"]] = place(server, name)
         identities[f"/{table['directory']}{table['id']}/"] = f"/{directory}{number}/"
     for name, table in saved["tables"].items():
         rows = json.dumps(table["rows"])
         for old, new in identities.items():  # a claim has that of its table
             rows = rows.replace(old, new)
-        _insert(server, name, json.loads(rows))
+        for row in json.loads(rows):
+            insert(server, name, [row])
     entries = []
     for _, old_id, _, *rest in saved["record"]["rows"]:
         number, directory = places[old_id]
         entries.append([number * HOUR_MICROS, number, directory, *rest])
     server.sql(saved["record"]["ddl"].replace("TABLE", "TABLE IF NOT EXISTS", 1))
-    _insert(server, RECORD, entries)
+    insert(server, RECORD, entries)
 
 
-def _place(server: QuestDb, table: str) -> list[Any]:
+def place(server: QuestDb, table: str) -> list[Any]:
+    """The table's id and directory."""
     return server.sql(f"SELECT id, directoryName FROM tables() WHERE table_name = '{table}'")[0]
 
 
-def _insert(server: QuestDb, table: str, rows: list[list[Any]]) -> None:
-    for row in rows:
-        values = ", ".join("NULL" if value is None else repr(value) for value in row)
-        server.sql(f'INSERT INTO "{table}" VALUES ({values})')
+def insert(server: QuestDb, table: str, rows: list[list[Any]]) -> None:
+    """Stores the rows in one transaction."""
+    texts = (", ".join("NULL" if value is None else repr(value) for value in row) for row in rows)
+    if values := ", ".join(f"({text})" for text in texts):
+        server.sql(f'INSERT INTO "{table}" VALUES {values}')
     server.await_applied(table)

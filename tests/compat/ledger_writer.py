@@ -115,7 +115,8 @@ def _write_letters(spark, server, directory):
     server.sql(f"CREATE TABLE unrecorded (ts TIMESTAMP, kind VARCHAR, id BYTE) {DAILY}")
     row = "SELECT timestamp_seconds(0) ts, 'c' kind, {} id"
     write(row.format(300), "unrecorded", "unrecorded/letters", on_row_error="dead_letter", **plain)
-    writer.script(server.addr, nack={"status": 3, "message": "refused", "times": 1})
+    refusal = {"status": 3, "message": "refused", "table": "unrecorded", "times": 1}
+    writer.script(server.addr, nack=refusal)
     write(row.format(100), "unrecorded", "unrecorded/letters", on_schema_error="drop", **plain)
     stream, away = directory / "unrecorded", f"127.0.0.1:{free_port()}"
     writer.run_one_batch(spark, away, "", "store", stream, "'c' kind", table="unrecorded", **plain)

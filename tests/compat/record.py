@@ -18,6 +18,7 @@ from tests.compat import (
     id_writer,
     later_writer,
     ledger_writer,
+    marker_writer,
     offers,
     programs,
     recorded_types,
@@ -73,7 +74,7 @@ def _record(name, checkout, work):
         command = [*python, "-m", slot_writer.__name__, server.addr, name, work / "slots"]
         subprocess.run(command, cwd=REPOSITORY, check=True)
         shutil.copytree(work / "slots/slot", work / "data/slot")
-    for module in (ledger_writer.__name__, id_writer.__name__):
+    for module in (ledger_writer.__name__, id_writer.__name__, marker_writer.__name__):
         command = [*python, "-m", module, work / module / "root", work / "data"]
         subprocess.run(command, cwd=REPOSITORY, check=True)
     for part in ("types", "casts"):

@@ -25,12 +25,6 @@ def restore(server: ServerProcess, release: str, *tables: str) -> None:
         database.restore(server, DATA / release / f"tables/{table}.json")
 
 
-def restore_with_saved_history(server: ServerProcess, release: str, table: str) -> None:
-    if not (DATA / release / f"tables/{table}.json").exists():
-        pytest.skip("releases after 0.11.0 save no history of views")
-    restore(server, release, table)
-
-
 def test_a_slot_still_cuts_its_times(server: ServerProcess, tmp_path: Path, release: str) -> None:
     server.sql(
         "CREATE TABLE cuts (id LONG, seen TIMESTAMP, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
@@ -63,21 +57,6 @@ def test_the_marks_in_the_record_are_understood(
     with pytest.raises(Exception, match=r"column 'day', which the write does not name"):
         rows.option("partitionOverwriteMode", "dynamic").insertInto(f"{db}.guessed", overwrite=True)
     server.assert_rows("guessed", "id", [[1]])
-
-
-def test_a_delete_waits_until_the_saved_history_is_renamed(
-    spark: Any, server: ServerProcess, table: str, release: str
-) -> None:
-    restore_with_saved_history(server, release, "viewed")
-    server.assert_count("viewed_daily", 2)
-    db = catalog(spark, table, server.addr)
-    delete = f"DELETE FROM {db}.viewed WHERE ts < '2026-01-03 00:00:00Z'"
-    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*viewed_daily_saved_history") as caught:
-        spark.sql(delete)
-    server.sql(str(caught.value).partition("run: ")[2].splitlines()[0])
-    spark.sql(delete)
-    server.assert_rows("viewed_daily_archive", "day(ts), v", [[1, 1]])
-    server.assert_count("viewed_daily", 1)
 
 
 @pytest.mark.nightly

@@ -9,7 +9,7 @@ from questdb_sf.spark import counters
 from tests.compat import ledger_writer, writer
 from tests.compat.later_writer import catalog
 from tests.compat.releases import DATA, copy_of
-from tests.compat.test_later_forms import restore, restore_with_saved_history
+from tests.compat.test_later_forms import restore
 from tests.compat.test_stored_data import drain
 from tests.harness.spark import time_zone
 from tests.harness.waiting import eventually
@@ -63,13 +63,3 @@ def test_a_pipeline_finds_its_partition_column(spark, server, table, release):
     java, identifier = ledger_writer.catalog_and_identifier(spark, db, "declared")
     with ledger_writer.as_pipeline(spark):
         assert [one.describe() for one in java.loadTable(identifier).partitioning()] == ["day"]
-
-
-def test_a_delete_leaves_the_history_of_an_older_type(spark, server, table, release):
-    restore_with_saved_history(server, release, "retyped")
-    server.assert_count("retyped_daily", 1)
-    db = catalog(spark, table, server.addr)
-    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*retyped_daily_saved_history"):
-        spark.sql(f"DELETE FROM {db}.retyped WHERE ts < '2026-01-04 00:00:00Z'")
-    server.assert_rows("retyped_daily_saved_history_1", "day(ts), v", [[1, 1]])
-    server.assert_rows("retyped_daily_saved_history", "day(ts), v", [[2, 1.0]])

@@ -8,7 +8,7 @@ from tests.compat.releases import RELEASES
 
 def test_the_data_of_each_release_is_there_and_is_not_replaced():
     recorded = """82070a7 fb678d5 3535b3ed cfa512c2 796d7606 65f47a63
-        b277bf13 7b56669b c5e95dcc f8596ca6 396c42cd 30671390"""
+        b277bf13 7b56669b c5e95dcc f8596ca6 396c42cd 30671390 b0a0d12c"""
     assert {*recorded.split()} <= {*RELEASES}
     assert {record.main([release]) for release in RELEASES} == {1}
 

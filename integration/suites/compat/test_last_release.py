@@ -17,13 +17,7 @@ from tests.compat.releases import LAST_RELEASE
 from tests.harness.pages import Reader
 from tests.harness.server import REPOSITORY
 
-EXCEPTIONS: dict[str, str] = {
-    "sink save_view_history: removed": "remove the option `save_view_history`",
-    "sink atomic: lacks default=off": "with its duplicates, set `atomic=off`",
-    "sink create_table: lacks default=off": "set `create_table=off`",
-    "sink allow_truncate: lacks default=off": "set `allow_truncate=off`",
-    "merge.md: printed": "reads the result of a `MERGE` or `UPDATE`",
-}
+EXCEPTIONS: dict[str, str] = {}
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 
 For example, ``"sink nanos: removed"`` or ``"json.md: table fares"``. ``"json.md: fails"`` accepts an error.
