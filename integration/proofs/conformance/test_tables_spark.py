@@ -72,7 +72,7 @@ def test_table_changes_between_micro_batches(
     stream.batch(3, range(FIRST_BATCH.stop, AFTER.stop))
     happen(server, event.later, table)
     stream.query.stop()
-    assert wrong(contents(server, event, table), event, BEFORE, AFTER, FIRST_BATCH) == []
+    assert wrong(contents(server, event, table), event, BEFORE, AFTER, ()) == []
 
 
 @pytest.mark.parametrize("commit_on", ["ack", "store"])

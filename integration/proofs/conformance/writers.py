@@ -49,6 +49,7 @@ SPARK_OPTIONS = {
 }
 FIXES: dict[str, Callable[[Any], Any]] = {
     "drop column": lambda frame: frame.drop("v"),
+    "drop and add column": lambda frame: frame,
     "rename column": lambda frame: frame.withColumnRenamed("v", "z"),
 }
 """The events that stop a stream, and how its DataFrame changes before the restart."""

@@ -484,7 +484,7 @@ final class ConnectionTables implements TableWatch {
         failure = failure(asked.subject.spec(), seen.failure());
       }
       TableDescription after = one.table.on(endpoint);
-      altered |= before != null && after != null && !after.keepsColumnsOf(before);
+      altered |= before != null && after != null && !after.keepsColumnsInOrderOf(before);
       if (assessment
           == null) { // a lookup for OKs, which reads the columns of suspects and in a new run
         boolean fresh = query.suspects().contains(one.table.name) || one.run != run;

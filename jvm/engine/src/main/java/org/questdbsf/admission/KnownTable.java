@@ -26,7 +26,7 @@ final class KnownTable {
     /** Whether a lookup shows that a column of this check is gone or has another type. */
     boolean hasLostColumnsIn(TableState now) {
       TableDescription earlier = seen.table() == null ? state.table() : seen.table();
-      return !now.table().keepsColumnsOf(earlier);
+      return !now.table().keepsColumnsInOrderOf(earlier);
     }
 
     /** Whether a lookup shows that the table of this check is gone. */

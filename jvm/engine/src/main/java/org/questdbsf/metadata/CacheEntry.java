@@ -252,10 +252,15 @@ final class CacheEntry {
     if (changed || horizon != horizonNow) {
       horizon = horizonNow;
       TableState now = entry == null ? TableState.MISSING : assemble(besideRecord, mayHideRecord);
-      state = now.equals(state) ? state : now;
+      state = now.equals(state) && columnOrder(now).equals(columnOrder(state)) ? state : now;
       changed = false;
     }
     return state;
+  }
+
+  /** Equal maps may differ in order, which alone shows a column that was dropped and added. */
+  private static List<String> columnOrder(TableState of) {
+    return of.table() == null ? List.of() : List.copyOf(of.table().columns().keySet());
   }
 
   private TableState assemble(boolean besideRecord, boolean mayHideRecord) {

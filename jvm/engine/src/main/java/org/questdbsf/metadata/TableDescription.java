@@ -156,4 +156,13 @@ public record TableDescription(
   public boolean keepsColumnsOf(TableDescription earlier) {
     return columns.entrySet().containsAll(earlier.columns.entrySet());
   }
+
+  /** Also requires their order, which changes if a column is dropped and added again. */
+  public boolean keepsColumnsInOrderOf(TableDescription earlier) {
+    return keepsColumnsOf(earlier)
+        && columns.keySet().stream()
+            .filter(earlier.columns::containsKey)
+            .toList()
+            .equals(List.copyOf(earlier.columns.keySet()));
+  }
 }
