@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         target: [test-all, conformance, integration, kills, drops, fit, combinations, plans, appends, reruns, reads, far, aged, ui, interop, hostile, torture, mistakes, selftest, simulate, audit, docs,
-          drops QUESTDB_SF_TESTSERVER_LIKE=july]
+          drops QUESTDB_SF_TESTSERVER_LIKE=10.0]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4

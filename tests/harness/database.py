@@ -53,6 +53,10 @@ class QuestDb:
         found = re.search(r"QuestDB ([^\s,]+)", said)
         return found.group(1) if found else said
 
+    def acknowledges_discarded_rows(self) -> bool:
+        """Whether it is the release that loses a connection's next frame after ``DROP TABLE``."""
+        return self.version() == "10.0.0"
+
     def count(self, table: str) -> int:
         """Returns the number of visible rows in a table, or 0 if it does not exist."""
         try:

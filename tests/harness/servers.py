@@ -4,7 +4,7 @@
 - ``real``: the QuestDB in ``QUESTDB_JAR``, on the Java of ``QUESTDB_JAVA``
 - ``image``: a container of ``QUESTDB_IMAGE``; also ``real`` with that variable and no jar
 
-``QUESTDB_SF_TESTSERVER_LIKE`` (``july``, ``10.1`` or ``10.2``) selects the QuestDB that the test server imitates.
+``QUESTDB_SF_TESTSERVER_LIKE`` (``10.0``, ``10.1`` or ``10.2``) selects the QuestDB that the test server imitates.
 The server reads it itself, so it holds for JUnit too.
 """
 
@@ -33,11 +33,6 @@ def kind() -> str:
     if named == "real" and not os.environ.get("QUESTDB_JAR") and os.environ.get("QUESTDB_IMAGE"):
         return "image"
     return named
-
-
-def like() -> str:
-    """Returns the QuestDB that the test server imitates, or that a real server is expected to resemble."""
-    return os.environ.get("QUESTDB_SF_TESTSERVER_LIKE") or ("10.2" if scriptable() else "july")
 
 
 def scriptable() -> bool:

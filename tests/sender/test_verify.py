@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 
-from tests.harness import servers
 from tests.harness.alterations import VERIFY, denied, refused, tables_of, verify
 from tests.harness.altered import Alteration, AlteredServer
 from tests.harness.ports import free_port
@@ -74,14 +73,16 @@ def whole_run(module_server: Any, tmp_path_factory: pytest.TempPathFactory) -> d
     return report | {"status": status, "statements": watched.statements, "changed": changed}
 
 
-def test_each_feature_works_that_the_server_offers(whole_run: dict[str, Any]) -> None:
+def test_each_feature_works_that_the_server_offers(
+    whole_run: dict[str, Any], module_server: Any
+) -> None:
     optional = {"skip-keys", "durable-acknowledgements", "minute-partitions", "covering-indexes"}
     others = [one for one in whole_run["features"].values() if one["status"] != "works"]
     assert [one for one in others if one["name"] not in optional] == []
     assert all(one["server_reason"] for one in others)
     assert whole_run["status"] == 0
     discards = bool(whole_run["features"]["dropped-table"]["known_faults"])
-    assert discards == (servers.like() == "july")
+    assert discards == module_server.acknowledges_discarded_rows()
 
 
 def test_a_run_changes_only_its_own_tables(whole_run: dict[str, Any]) -> None:

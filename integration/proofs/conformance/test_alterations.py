@@ -260,10 +260,10 @@ def test_a_view_of_10_4_that_keeps_removed_rows_fails(server: Any) -> None:
     assert "REFRESH LIMIT" in feature["expected"]
 
 
-def test_the_server_of_july_does_not_pass_for_10_4(server: Any) -> None:
+def test_10_0_does_not_pass_for_10_4(server: Any) -> None:
     if servers.scriptable():
-        server.script(like="july")
-    elif servers.like() != "july":
+        server.script(like="10.0")
+    elif not server.acknowledges_discarded_rows():
         pytest.skip("not applicable: the server refuses the rows that it discards")
     feature = _outcome(server, "dropped-table", calling_itself("10.4.0"))
     assert feature["status"] == "fails"

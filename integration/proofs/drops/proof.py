@@ -21,7 +21,6 @@ from integration.proofs.drops.rounds import Plan
 from integration.proofs.runner import Run, seeded
 from tests.harness.database import QuestDb
 from tests.harness.reports import say
-from tests.harness.servers import like
 
 MODES = ("ack", "ack", "store", "store")
 """The commit mode of each lane."""
@@ -37,10 +36,10 @@ def arguments(parser: argparse.ArgumentParser) -> None:
 
 def prove(run: Run) -> None:
     options, verdict = run.options, run.verdict
-    verdict.figures |= {"like": like(), "nulled": 0}
-    verdict.none_of("lost", "altered", "unexpected_duplicates", "frames_dropped", "lanes_ended")
-    verdict.at_least({"acks_rejected": int(like() == "july")})
     server, lanes = run.server(), []
+    verdict.figures |= {"nulled": 0}
+    verdict.none_of("lost", "altered", "unexpected_duplicates", "frames_dropped", "lanes_ended")
+    verdict.at_least({"acks_rejected": int(server.acknowledges_discarded_rows())})
     with ExitStack() as stack:
         for number, mode in enumerate(MODES):
             lanes.append(Lane(number, server.addr, run.work / "slots" if mode == "store" else None))

@@ -22,7 +22,7 @@ EXAMPLES = 3
 def compare(questdb: QuestDb, plan: Plan, writers: Sequence[Writer]) -> Counter[str]:
     """Counts the ``rows`` that must be there, and those that are ``lost``, ``altered`` or ``unexpected_duplicates``.
 
-    ``nulled`` counts the rows that were published after ``extra`` was dropped, and have no value in it. July's server
+    ``nulled`` counts the rows that were published after ``extra`` was dropped, and have no value in it. QuestDB 10.0
     does this to one frame per connection, and clients cannot detect it.
     """
     fed = {number for writer in writers for number in writer.written}

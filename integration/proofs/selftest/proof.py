@@ -331,8 +331,8 @@ def scenario(proof: Scenario, package: Path | None) -> str | None:
 def sample(proof: Drops | Fit, words: Sequence[str], package: Path | None) -> str | None:
     """Runs a part of ``make drops`` or ``make fit``. ``words`` are its name and arguments."""
     path = {} if package is None else {"PYTHONPATH": str(package)}
-    if isinstance(proof, Drops):  # only July's server acknowledges rows that it discards
-        path["QUESTDB_SF_TESTSERVER_LIKE"] = "july"
+    if isinstance(proof, Drops):  # only QuestDB 10.0 acknowledges rows that it discards
+        path["QUESTDB_SF_TESTSERVER_LIKE"] = "10.0"
     status, output = bounded(
         [sys.executable, "-m", "integration.proofs", *words], REPOSITORY, path, PROGRAM_PATIENCE
     )

@@ -49,7 +49,7 @@ def written(server: ServerProcess, lanes: list[Lane], event: Event) -> tuple[Pla
     return plan, rounds.run(server, lanes, plan)
 
 
-@pytest.mark.parametrize("like", [None, pytest.param("july", marks=pytest.mark.scripted)])
+@pytest.mark.parametrize("like", [None, pytest.param("10.0", marks=pytest.mark.scripted)])
 @pytest.mark.parametrize("event", Event)
 def test_every_row_is_there_as_it_was_written(
     server: ServerProcess, lanes: list[Lane], event: Event

@@ -44,7 +44,7 @@ def numbers_in(server: ServerProcess, table: str) -> list[int]:
 def test_rows_after_a_drop_are_in_the_new_table(
     server: ServerProcess, tmp_path: Path, event: str, frames: int, storage: str
 ) -> None:
-    """After a drop, July's server acknowledges a connection's first frame but discards it.
+    """After a drop, QuestDB 10.0 acknowledges a connection's first frame but discards it.
 
     The sender must either detect the new table first or reject that ack. If others have already written to the new
     table, its transaction numbers can look like those of the old one.

@@ -8,6 +8,7 @@ from questdb_sf.spark import failure
 from tests.compat.later_writer import catalog as define_catalog
 from tests.harness.gateway import Gateway
 from tests.harness.spark import Feed, finish
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 ROWS = [(second, value) for second in (1, 2) for value in (1, 1, None)]
@@ -69,6 +70,39 @@ def test_a_large_append_is_all_or_nothing(spark, server, table, options):
     append(frame, **options)
     server.assert_count(table, rows)
     assert server.sql("SELECT table_name FROM tables() WHERE table_name LIKE '%_append_%'") == []
+
+
+@pytest.mark.parametrize("keys", ["", "DEDUP UPSERT KEYS(ts)"])
+def test_an_append_to_a_swapped_table_is_whole_or_fails(spark, server, table, keys):
+    rows, old = 200_000, f"{table}_old"
+    create = (
+        f"CREATE TABLE {table} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL {keys}"
+    )
+    server.sql(create)
+    ((directory,),) = server.sql(f"SELECT directoryName FROM tables() WHERE table_name = '{table}'")
+    frame = spark.range(0, rows, 1, 1).selectExpr("timestamp_micros(id) ts", "id v")
+    with Gateway(server) as gateway:
+
+        def swap(data):
+            if gateway.bytes_passed > 4 * rows:
+                gateway.before = lambda data: data
+                eventually("the first frame", (server.root / "db" / directory / "wal1").exists)
+                server.await_count(table, 1 if keys else 0)
+                server.sql(f"RENAME TABLE {table} TO {old}")
+                server.sql(create)
+            return data
+
+        gateway.before = swap
+        options = {"addr": gateway.addr, "table": table, "timestamp": "ts", "frame_rows": 5000}
+        try:
+            append(frame, **options)
+        except Exception as error:
+            assert failure(error).code == ("TABLE_MISMATCH" if keys else "OUTCOME_UNKNOWN")
+            assert server.settled_count(old) > 0
+            append(frame, **options)
+        else:
+            assert server.settled_count(old) == 0
+    server.assert_count(table, rows)
 
 
 def test_the_catalog_hides_the_marker_tables(spark, server, table, options):

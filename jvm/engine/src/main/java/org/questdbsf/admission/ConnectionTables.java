@@ -243,8 +243,8 @@ final class ConnectionTables implements TableWatch {
       addedColumns.put(one.table.name, one.firstWritten, added, transaction, now);
     }
     visibility.acknowledged(one.table, transaction, rows, now);
-    if (check.receipts() != null && one.firstWritten != null) {
-      check.receipts().add(endpoint, one.firstWritten, transaction, now);
+    if (one.firstWritten != null) {
+      check.acknowledged(endpoint, one.table.name, one.firstWritten, transaction, now);
     }
   }
 

@@ -29,7 +29,11 @@ public final class Receipts {
    */
   public record Receipt(
       Endpoint host, String table, long tableId, String directory, long transaction, long atNanos)
-      implements Serializable {}
+      implements Serializable {
+    static Receipt of(Endpoint host, TableDescription table, long transaction, long atNanos) {
+      return new Receipt(host, table.name(), table.id(), table.directory(), transaction, atNanos);
+    }
+  }
 
   private static final class Entry {
     Endpoint host;
@@ -78,14 +82,7 @@ public final class Receipts {
     List<Receipt> latest = new ArrayList<>();
     for (Entry one : entries) {
       if (one.table != null) {
-        latest.add(
-            new Receipt(
-                one.host,
-                one.table.name(),
-                one.table.id(),
-                one.table.directory(),
-                one.transaction,
-                one.atNanos));
+        latest.add(Receipt.of(one.host, one.table, one.transaction, one.atNanos));
       }
     }
     return latest;

@@ -84,6 +84,7 @@ public final class TableCheck implements AdmissionCheck {
   private volatile Wait awaited;
   private volatile Told told;
   private volatile Receipts receipts; // null if nobody wants them
+  private volatile Map<String, Receipts.Receipt> firstReceipts; // likewise
 
   private final DedupKeyRepair repair;
   private volatile Consumer<String> noticeListener = text -> {};
@@ -209,6 +210,13 @@ public final class TableCheck implements AdmissionCheck {
     receipts = shared;
   }
 
+  /** Returns a live map with each table's first receipt from now on, by its lower-case name. */
+  public Map<String, Receipts.Receipt> recordFirstReceipts() {
+    Map<String, Receipts.Receipt> first = new ConcurrentHashMap<>();
+    firstReceipts = first;
+    return first;
+  }
+
   /** Leaves {@link OmittedColumns} to a caller that checks or allows them. */
   public void leaveOmissions() {
     warnsOfOmissions = false;
@@ -219,8 +227,15 @@ public final class TableCheck implements AdmissionCheck {
     checkedOmissions = columns;
   }
 
-  Receipts receipts() {
-    return receipts;
+  void acknowledged(
+      Endpoint host, String name, TableDescription table, long transaction, long now) {
+    if (receipts != null) {
+      receipts.add(host, table, transaction, now);
+    }
+    Map<String, Receipts.Receipt> first = firstReceipts;
+    if (first != null && !first.containsKey(name)) {
+      first.put(name, Receipts.Receipt.of(host, table, transaction, now));
+    }
   }
 
   SuspendedTables suspended() {

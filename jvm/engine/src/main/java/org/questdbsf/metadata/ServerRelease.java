@@ -21,9 +21,6 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
   /** The newest release whose notes, manual and tests were read. */
   public static final String NEWEST_KNOWN = "10.4";
 
-  /** Enterprise 4.2 is built on 10.2. */
-  private static final int ENTERPRISE_BEHIND = 6;
-
   /** Reads the result of {@code build()}. */
   public static ServerRelease of(String build) {
     Matcher found = BUILD.matcher(String.valueOf(build));
@@ -34,10 +31,18 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
     if (found.group(2) == null) {
       return new ServerRelease(0, enterprise);
     }
-    int major = Integer.parseInt(found.group(2)) + (enterprise ? ENTERPRISE_BEHIND : 0);
+    int major = Integer.parseInt(found.group(2));
     int minor = Integer.parseInt(found.group(3));
-    return new ServerRelease(
-        (major * 1000 + minor) * 1000 + Integer.parseInt(found.group(4)), enterprise);
+    int number = (major * 1000 + minor) * 1000 + Integer.parseInt(found.group(4));
+    return new ServerRelease(enterprise ? openSourceOf(number) : number, enterprise);
+  }
+
+  /** Enterprise 4.0 to 4.2.1 are built on 10.0 to 10.2, 4.2.2 on 10.3, and 5.0 on 10.4. */
+  private static int openSourceOf(int enterprise) {
+    if (enterprise >= 5_000_000) {
+      return enterprise - 5_000_000 + 10_004_000;
+    }
+    return enterprise >= 4_002_002 ? 10_003_000 : enterprise - 4_000_000 + 10_000_000;
   }
 
   /** Whether this result of {@code build()} is that of this project's trial server. */
@@ -52,7 +57,7 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
 
   /** Whether each frame is known to get a transaction of its own. */
   public boolean commitsEachFrame() {
-    return number >= 9_000_000 && number <= 10_000_000;
+    return number == 10_000_000;
   }
 
   /** Whether it is known to refuse the rows that it discards when their table is dropped. */

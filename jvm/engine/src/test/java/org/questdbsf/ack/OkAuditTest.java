@@ -32,7 +32,7 @@ class OkAuditTest {
 
   private final OkAudit audit = new OkAudit();
   private final Map<String, String> identities = new HashMap<>();
-  private ServerRelease release = ServerRelease.of("Build Information: QuestDB 9.4.4-SNAPSHOT");
+  private ServerRelease release = ServerRelease.of("Build Information: QuestDB 10.0.0");
   private long now = 5_000 * MILLI;
 
   @BeforeEach
@@ -388,7 +388,6 @@ class OkAuditTest {
 
   @ParameterizedTest
   @CsvSource({
-    "QuestDB 9.4.4-SNAPSHOT, UNPROVEN",
     "QuestDB 10.0.0, UNPROVEN",
     "QuestDB 10.0.1, UNDECIDED",
     "QuestDB 10.1.0, UNDECIDED",

@@ -115,9 +115,9 @@ class FinishedTablesTest extends WithOwnClock {
     assertOnce(table, 1);
   }
 
-  /** July's server acknowledges the frame after a drop and discards it. */
+  /** QuestDB 10.0 acknowledges the frame after a drop and discards it. */
   @ParameterizedTest
-  @CsvSource({"JULY,false", "JULY,true", "V10_1,false", "V10_2,false"})
+  @CsvSource({"V10_0,false", "V10_0,true", "V10_1,false", "V10_2,false"})
   void onlyTheFramesOfADroppedTableAreSentAgain(Release like, boolean stored) throws Exception {
     server.script().like(like);
     var settings = SenderConfig.parse("ws::addr=127.0.0.1:" + server.port()).connectSettings();

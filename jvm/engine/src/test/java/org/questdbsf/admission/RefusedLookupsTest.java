@@ -50,7 +50,7 @@ class RefusedLookupsTest extends WithOwnClock {
   @ParameterizedTest
   @ValueSource(ints = {429, 503})
   void theConnectionAndItsOksAreKept(int status) throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (Sender sender = builder("ack_timeout_millis=120000;").build()) {
       refuseBeforeOk(sender, status);
       awaitShown(sender, status);
@@ -90,7 +90,7 @@ class RefusedLookupsTest extends WithOwnClock {
 
   @Test
   void theBudgetEndsTheWaitWithItsCauseAndNoStoredRowIsCalledLost() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (Sender sender =
         builder("reconnect_max_duration_millis=60000;ack_timeout_millis=600000;").build()) {
       long fsn = refuseBeforeOk(sender, 429);
@@ -143,7 +143,7 @@ class RefusedLookupsTest extends WithOwnClock {
 
   @Test
   void aSlotDoesNotKeepAStoredRowForItsNextOwner() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (Sender sender = builder(slot() + "close_flush_timeout_millis=1;").build()) {
       refuseBeforeOk(sender, 503);
       awaitShown(sender, 503);

@@ -147,8 +147,8 @@ class TableReplacedTest extends WithTestServer {
   }
 
   /**
-   * Drops the table under two frames, of which July's server loses the first and recreates the
-   * table for the second; nothing is acknowledged.
+   * Drops the table under two frames, of which QuestDB 10.0 loses the first and recreates the table
+   * for the second; nothing is acknowledged.
    */
   private void dropUnderTwoFrames(Sender sender, int frame) throws Exception {
     drop();
@@ -163,7 +163,7 @@ class TableReplacedTest extends WithTestServer {
   @ValueSource(booleans = {false, true})
   void keysThatWereLostUnderRowsOnTheWayAreEnabledBeforeAnythingIsSentAgain(boolean store)
       throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (Sender sender = open(keyed(), blind(), storage(store))) {
       publish(sender, 0, 20);
       dropUnderTwoFrames(sender, 20);
@@ -187,7 +187,7 @@ class TableReplacedTest extends WithTestServer {
   /** The connection breaks before any acknowledgement could give the drop away. */
   @Test
   void whatIsSentAgainAfterACutFindsTheKeys() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (Sender sender = open(keyed(), blind(), "")) {
       publish(sender, 0, 20);
       dropUnderTwoFrames(sender, 20);
@@ -205,7 +205,7 @@ class TableReplacedTest extends WithTestServer {
   /** Another lane of this JVM meets the table without keys before the one that lost it does. */
   @Test
   void aNewLaneKnowsWhatTheOthersHaveSeen() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (Sender first = open(keyed(), blind(), "")) {
       publish(first, 0, 20);
       dropUnderTwoFrames(first, 20);
@@ -223,7 +223,7 @@ class TableReplacedTest extends WithTestServer {
 
   @Test
   void failEndsTheSenderAlsoWhenTheServerWasQuicker() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     server.sql(keyed().createDdl());
     try (Sender sender = open(spec().build(), blind(), "")) {
       publish(sender, 0, 20);
@@ -240,7 +240,7 @@ class TableReplacedTest extends WithTestServer {
 
   @Test
   void failEndsTheSenderAlsoWithoutKeys() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     server.sql(spec().onMissing(OnMissingTable.CREATE).build().createDdl());
     try (Sender sender = open(spec().build(), blind(), "")) {
       publish(sender, 0, 20);
@@ -254,7 +254,7 @@ class TableReplacedTest extends WithTestServer {
   /** The frame that the server has lost is not made to bring the table back. */
   @Test
   void failEndsTheSenderWhenALostFrameGivesTheDropAway() throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     server.sql(keyed().createDdl());
     try (Sender sender = open(spec().build(), blind(), "")) {
       publish(sender, 0, 20);
@@ -270,7 +270,7 @@ class TableReplacedTest extends WithTestServer {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void withoutAnAdmissionCheckALostFrameIsSentAgain(boolean createdAgain) throws Exception {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     server.sql(keyed().createDdl());
     SenderBuilder builder = Senders.builder("127.0.0.1:" + server.port(), "");
     try (Sender sender = builder.admission(AdmissionCheck.ADMIT_ALL).build()) {
@@ -285,9 +285,9 @@ class TableReplacedTest extends WithTestServer {
     }
   }
 
-  /** July's server loses the frame, and 10.1 puts it into the new table, which has no keys. */
+  /** QuestDB 10.0 loses the frame, and 10.1 puts it into the new table, which has no keys. */
   @ParameterizedTest
-  @CsvSource({"JULY,1", "V10_1,0"})
+  @CsvSource({"V10_0,1", "V10_1,0"})
   void theFrameAfterADropArrivesOnce(Release like, int rejected) throws Exception {
     server.script().like(like);
     try (Sender sender = open(spec().onMissing(OnMissingTable.CREATE).build(), blind(), "")) {
@@ -317,7 +317,7 @@ class TableReplacedTest extends WithTestServer {
   /** The OK of a lost frame looks like that of a frame that was committed early. */
   @Test
   void aDropIsNoticedAmongEarlyCommits() throws Exception {
-    server.script().like(Release.JULY).maxUncommittedRows(10);
+    server.script().like(Release.V10_0).maxUncommittedRows(10);
     String create = spec().onMissing(OnMissingTable.CREATE).build().createDdl();
     server.sql(create);
     try (Sender sender = open(spec().build(), blind(), "")) {

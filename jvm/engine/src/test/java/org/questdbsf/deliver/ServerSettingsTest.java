@@ -49,7 +49,7 @@ class ServerSettingsTest extends WithTestServer {
 
   @Test
   void framesThatTheServerCommitsEarlyArriveOnce() throws Exception {
-    server.script().apply("{\"like\": \"july\", \"max_uncommitted_rows\": 50}");
+    server.script().apply("{\"like\": \"10.0\", \"max_uncommitted_rows\": 50}");
     String log =
         Logs.of(() -> {
           try (Sender sender = open("")) {

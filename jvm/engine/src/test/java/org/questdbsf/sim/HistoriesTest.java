@@ -49,7 +49,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=40 hosts=2 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=40 hosts=2 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 WRITE 0 a 1 -
             +0 WRITE 0 b 1 -
             +3000 REFUSE replica
@@ -83,7 +83,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a full
             +2000 WRITE 0 a 3 -
             +500 RETYPE a v
@@ -98,7 +98,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=40 hosts=1 processes=2 prior=0 skew=0 sql=true PLAIN PLAIN
+            V10_0 latency=40 hosts=1 processes=2 prior=0 skew=0 sql=true PLAIN PLAIN
             +0 WRITE 0 a 1 -
             +248 WRITE 1 a 5 w:float
             +260 RENAME_COLUMN a v
@@ -113,7 +113,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
+            V10_0 latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
             +0 CREATE a full
             +0 WRITE 0 a 1 -
             +4000 DROP_COLUMN a v
@@ -130,7 +130,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=40 hosts=2 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=40 hosts=2 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +0 CREATE b none
             +300 WRITE 0 b 1 w:float
@@ -166,7 +166,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +1000 WRITE 0 a 1 -
             +25 SLOW_SQL 6000
@@ -180,7 +180,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=300 hosts=1 processes=2 prior=0 skew=0 sql=true PLAIN KEYED
+            V10_0 latency=300 hosts=1 processes=2 prior=0 skew=0 sql=true PLAIN KEYED
             +0 CREATE a full
             +1300 WRITE 0 a 2 -
             +460 WRITE 1 a 1 -
@@ -194,7 +194,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=300 hosts=1 processes=2 prior=0 skew=0 sql=true PLAIN PLAIN
+            V10_0 latency=300 hosts=1 processes=2 prior=0 skew=0 sql=true PLAIN PLAIN
             +0 CREATE a none
             +0 CREATE b none
             +2000 WRITE 0 b 3 -
@@ -212,7 +212,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
+            V10_0 latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
             +0 CREATE a none
             +0 CREATE b full
             +0 SUSPEND b
@@ -233,7 +233,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=300 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +480 WRITE 0 a 2 -
             +1330 CLOSE 0 0
@@ -246,7 +246,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +1000 WRITE 0 a 1 -
             +1000 WRITE 0 a 3 -
@@ -261,7 +261,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
+            V10_0 latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND
             +0 CREATE b none
             +0 WRITE 0 b 1 -
             +1000 EXPIRE
@@ -289,7 +289,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +0 CREATE b none
             +0 SUSPEND a
@@ -306,7 +306,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +0 SUSPEND a
             +0 WRITE 0 a 1 w
@@ -335,7 +335,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a full
             +0 WRITE 0 a 1 w
             +1700 DROP_COLUMN a w
@@ -349,7 +349,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 WRITE 0 a 3 w
             +2000 WRITE 0 a 3 x
             +2000 WRITE 0 a 3 x
@@ -362,7 +362,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE b none
             +0 FAIL_LETTERS 3000
             +0 ADD_COLUMN b w
@@ -512,7 +512,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND APPEND
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND APPEND
             +0 CREATE a full
             +0 DOWN 0 1500
             +0 CORRECT 0 a 3 next
@@ -528,7 +528,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND APPEND
+            V10_0 latency=10 hosts=1 processes=1 prior=0 skew=0 sql=true APPEND APPEND
             +0 CREATE a none
             +0 CORRECT 0 a 3 next
             +0 CORRECT 1 a 3 next
@@ -541,7 +541,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE a none
             +0 WRITE 0 a 1 -
             +2000 WRITE 0 a 5 -
@@ -558,7 +558,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +0 CREATE b full
             +0 WRITE 0 b 1 -
             +9 DROP b
@@ -573,7 +573,7 @@ class HistoriesTest {
     Simulation played =
         play(
             """
-            JULY latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
+            V10_0 latency=40 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN
             +1000 WRITE 0 a 1 -
             +230 DROP a
             +0 FEED a 12

@@ -21,7 +21,7 @@ import org.questdbsf.testserver.Release;
 /**
  * The server's end of a WebSocket.
  *
- * <p>July's server commits each frame by itself. It keeps a writer for each table and never checks
+ * <p>QuestDB 10.0 commits each frame by itself. It keeps a writer for each table and never checks
  * it, so the first frame after a drop is acknowledged and lost, and the first after a change of
  * columns goes to the old ones. From 10.1 on, the server checks the writer before each frame, and
  * frames that arrive together share a commit. If their table is dropped in between, 10.2 refuses
@@ -153,7 +153,7 @@ final class ModelConnection {
       try {
         write(message);
         outcome =
-            !message.isDeferred() && (answers || server.release == Release.JULY) ? commit() : 0;
+            !message.isDeferred() && (answers || server.release == Release.V10_0) ? commit() : 0;
       } finally {
         server.inputs.add(new ModelServer.Message(number, message.bytes, outcome));
       }
@@ -262,7 +262,7 @@ final class ModelConnection {
   private Writer writerOf(DecodedTable block) throws Refused {
     String name = block.name();
     Writer writer = writers.get(name);
-    if (writer != null && server.release != Release.JULY) {
+    if (writer != null && server.release != Release.V10_0) {
       if (writer.table == server.table(name)) {
         writer.schema = writer.table.schema();
       } else if (writer.table.droppedAt >= 0 || server.table(name) != null) {
@@ -321,7 +321,7 @@ final class ModelConnection {
       transaction = writer.table.commit(writer.cells);
       server.oracle.committed(this, writer.table, writer.rows, writer.cells);
       writer.schema = writer.table.schema();
-      if (server.commitsEarly && server.release == Release.JULY) {
+      if (server.commitsEarly && server.release == Release.V10_0) {
         server.commitsEarly = false;
         server.oracle.committedEarly(this, writer.table, writer.rows, writer.firstSentAt);
       } else {

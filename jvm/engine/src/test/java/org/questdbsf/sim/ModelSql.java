@@ -65,7 +65,7 @@ final class ModelSql {
     if (question.startsWith("build()")) {
       String version =
           switch (server.release) {
-            case JULY -> "9.4.4";
+            case V10_0 -> "10.0.0";
             case V10_1 -> "10.1.0";
             case V10_2 -> "10.2.0";
           };

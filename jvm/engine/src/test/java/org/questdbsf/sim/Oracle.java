@@ -355,7 +355,7 @@ final class Oracle {
   }
 
   /**
-   * July's server keeps the columns that a table had at a connection's last commit. The writer
+   * QuestDB 10.0 keeps the columns that a table had at a connection's last commit. The writer
    * cannot tell that they are outdated if a column has changed twice with no lookup between: before
    * and after that commit, or away and back again afterwards.
    */
@@ -378,7 +378,7 @@ final class Oracle {
                 && versions.get(changes.get(i)).by() != connection
                 && versions.subList(changes.get(i), changes.get(i + 1)).stream()
                     .noneMatch(version -> shown.contains(new Shown(connection, version)));
-    return history.release() == Release.JULY && (isUnseen.test(next - 1) || isUnseen.test(next));
+    return history.release() == Release.V10_0 && (isUnseen.test(next - 1) || isUnseen.test(next));
   }
 
   /** When a column last came, went or got another type. */

@@ -17,7 +17,7 @@ import org.questdbsf.sim.Oracle.Failure;
 /** Plays a faulty writer by hand. Each test shows an excuse, and where that excuse ends. */
 class OracleTest {
   private final History history =
-      History.parse("JULY latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN");
+      History.parse("V10_0 latency=1 hosts=1 processes=1 prior=0 skew=0 sql=true PLAIN");
   private final Scheduler time = new Scheduler();
   private final Oracle oracle = new Oracle(time, history);
   private final ModelServer server = new ModelServer(time, history, oracle);

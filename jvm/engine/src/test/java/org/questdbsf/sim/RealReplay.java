@@ -28,9 +28,9 @@ import org.questdbsf.sim.History.Verb;
 import org.questdbsf.testserver.Release;
 
 /**
- * Checks the model of July's server against a real one. The messages and statements that reached
- * the model in a simulation are sent to the real server in the same order. Each message must get
- * the same reply, and each table must end with the same rows.
+ * Checks the model of QuestDB 10.0 against a real one. The messages and statements that reached the
+ * model in a simulation are sent to the real server in the same order. Each message must get the
+ * same reply, and each table must end with the same rows.
  */
 final class RealReplay implements AutoCloseable {
   private static final long PATIENCE_SECONDS = 60;
@@ -56,7 +56,7 @@ final class RealReplay implements AutoCloseable {
     int discarding = 0;
     for (long seed = 0; replayed < count; seed++) {
       History history = Schedules.draw(seed);
-      if (history.release() != Release.JULY
+      if (history.release() != Release.V10_0
           || history.prior() > 0
           || !history.has(
               Verb.DROP,

@@ -66,7 +66,7 @@ final class Schedules {
       draw(random.nextInt(5) < 3 ? write : any(faults), pause());
     }
     return new History(
-        oneOf(Release.JULY, Release.JULY, Release.V10_1, Release.V10_2),
+        oneOf(Release.V10_0, Release.V10_0, Release.V10_1, Release.V10_2),
         latency,
         hosts,
         oneOf(1, 2),

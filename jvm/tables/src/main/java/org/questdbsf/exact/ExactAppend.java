@@ -62,6 +62,7 @@ public final class ExactAppend {
   /** The markers of the last verdict. They are in doubt once its commit is sent. */
   private List<Marker> intents = List.of();
 
+  private long verdictAt; // in the clock's nanoseconds
   private int settledCommits;
 
   /** The markers of an INSERT whose answer is missing; otherwise empty. */
@@ -193,6 +194,9 @@ public final class ExactAppend {
       refusals = turn.refusals();
     }
     commitsTable = markers.commits();
+    if (commitInDoubt() == null && transaction.last() > transaction.first()) {
+      new SplitTransaction(db, key).rejectIfSplit(intents, verdictAt);
+    }
     Outcomes outcomes = new Outcomes(db, markers, key);
     var repeats = new Repeats(markers, outcomes, key, history, part -> compare(db, part));
     if (!hasLookedBack && history.mayBeRepeated) {
@@ -215,6 +219,7 @@ public final class ExactAppend {
       }
     }
     intents = intents(markers, List.copyOf(pending));
+    verdictAt = clock.nanoTime();
     Set<String> leftOut =
         rows.parts().stream()
             .filter(part -> !pending.contains(part))

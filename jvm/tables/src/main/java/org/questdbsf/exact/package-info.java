@@ -10,7 +10,8 @@
  * <p>If a write may be stored already, {@code Outcomes} finds out what has become of each attempt,
  * and {@code Repeats} decides whether one of them is this write. It knows the write by its {@code
  * AppendKey}, shares a {@code BatchHistory} with the other writes of a micro-batch, and leaves what
- * it cannot decide to the user, through {@code Alerts}.
+ * it cannot decide to the user, through {@code Alerts}. {@code SplitTransaction} looks for rows
+ * that an attempt without a commit has left in a renamed table.
  *
  * <p>{@code VersionAppend} commits the held rows of a write with {@code version_column}.
  *

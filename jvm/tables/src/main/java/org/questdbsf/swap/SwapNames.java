@@ -65,6 +65,12 @@ public final class SwapNames {
         .toList();
   }
 
+  /** Whether a table has the name that a swap gives to its target. */
+  public static boolean isOldTable(String target, String table) {
+    String name = Names.fold(table);
+    return writes(target, List.of(name)).stream().anyMatch(staging -> name.equals(staging + OLD));
+  }
+
   /** Whether these tables show that a write has done its first rename, and not its second. */
   public static boolean isBetweenRenames(String staging, Set<String> tables) {
     boolean newRowsWait = tables.contains(staging) || tables.contains(staging + COPY);

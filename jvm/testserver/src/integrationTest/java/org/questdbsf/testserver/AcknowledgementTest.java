@@ -36,7 +36,7 @@ class AcknowledgementTest extends WithSharedServer {
 
   @Test
   void oksAreCumulativeAndNameTables() throws IOException {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (RawClient client = RawClient.open(server.port())) {
       for (int i = 0; i < 100; i++) {
         client.message(Messages.row("cumulative_" + i % 2, i));
@@ -110,7 +110,7 @@ class AcknowledgementTest extends WithSharedServer {
 
   @Test
   void theMessageThatClosesAGroupIsAcknowledgedAtOnce() throws IOException {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (RawClient client = RawClient.open(server.port())) {
       client.messages(
           Messages.row("closes_group", 1),

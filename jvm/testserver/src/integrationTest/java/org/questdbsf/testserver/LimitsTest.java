@@ -35,7 +35,7 @@ class LimitsTest extends WithSharedServer {
 
   @Test
   void aMillionRowsInAMessageAreAcknowledgedWithoutTheirTable() throws IOException {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     try (RawClient client = RawClient.open(server.port())) {
       client.message(booleans("million", 999_999));
       assertEquals(Map.of("million", 1L), assertOk(0, client));
@@ -66,7 +66,7 @@ class LimitsTest extends WithSharedServer {
 
   @Test
   void aGroupOfMoreThanAMillionRowsIsCommittedAndNotAcknowledged() throws IOException {
-    server.script().like(Release.JULY);
+    server.script().like(Release.V10_0);
     byte[] deferred = Messages.deferred(booleans("group", 600_000));
     try (RawClient client = RawClient.open(server.port())) {
       client.message(deferred);

@@ -115,7 +115,7 @@ class NewestReleaseTest extends WithSharedServer {
 
   @ParameterizedTest
   @CsvSource({
-    "july, true, QuestDB, 9.4.4-SNAPSHOT",
+    "10.0, true, QuestDB, 10.0.0",
     "10.1, true, QuestDB, 10.1.0",
     "10.2, true, QuestDB, 10.2.0",
     "10.2, false, unknown, [DEVELOPMENT]"

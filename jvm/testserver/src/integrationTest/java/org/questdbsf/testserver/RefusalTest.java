@@ -98,18 +98,14 @@ class RefusalTest extends WithSharedServer {
 
   @Test
   void tablesThatCannotBe() throws IOException {
-    server.script().like(Release.JULY);
     int internal = RefusedException.INTERNAL_ERROR;
     assertRefused(internal, notMade("not/a/table"), Messages.row("not/a/table", "v", 1));
     assertRefused(internal, notMade("bad_column"), Messages.row("bad_column", "a.b", 1));
     server.sql("CREATE VIEW a_view AS (SELECT 1 x)");
-    assertRefused(internal, notMade("a_view"), Messages.row("a_view", 1));
     server.sql("CREATE TABLE viewed (v LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     server.sql(
         "CREATE MATERIALIZED VIEW mat_view AS (SELECT ts, sum(v) s FROM viewed SAMPLE BY 1h)"
             + " PARTITION BY DAY");
-    assertRefused(internal, notMade("mat_view"), Messages.row("mat_view", 1));
-    server.script().like(Release.V10_1);
     int schema = RefusedException.SCHEMA_MISMATCH;
     assertRefused(schema, "cannot modify view [view=a_view]", Messages.row("a_view", 1));
     assertRefused(

@@ -15,14 +15,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests tables that change after a connection has written to them. The test server loses
- * acknowledged rows in the same cases as July's real server, on which those expectations were
- * observed. The ones for 10.1 come from its source.
+ * acknowledged rows in the same cases as QuestDB 10.0, on which those expectations were observed.
+ * The ones for 10.1 come from its source.
  */
 @Timeout(300)
 class TableChangesTest extends WithSharedServer {
   @BeforeEach
-  void likeJuly() {
-    server.script().like(Release.JULY);
+  void likeFirstRelease() {
+    server.script().like(Release.V10_0);
   }
 
   /** A connection that has written value 1 to the table, which is visible. */

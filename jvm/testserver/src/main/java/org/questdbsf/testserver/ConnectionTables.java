@@ -15,12 +15,13 @@ import org.questdbsf.qwp.decode.DecodedTable;
  * The tables that one connection has written to. Each writer stays open until the connection ends.
  * Not thread-safe.
  *
- * <p>These cached writers are why July's server loses rows. After a DROP, rows still go to the old
- * writer. Its next commit silently discards them, and only then is the writer evicted. A writer
- * also keeps seeing dropped or renamed columns until its next commit.
+ * <p>These cached writers are why 10.0 loses rows. After a DROP, rows still go to the old writer.
+ * Its next commit silently discards them, and only then is the writer evicted. A writer also keeps
+ * seeing dropped or renamed columns until its next commit.
  *
  * <p>10.1 checks the writer before each block: it replaces one whose table is gone, and brings any
- * other up to date. If rows are discarded all the same, it refuses the message.
+ * other up to date. It first commits the deferred rows of a table that was renamed, and so splits
+ * their transaction. If rows are discarded, it refuses the message.
  */
 final class ConnectionTables implements AutoCloseable {
   /** The default limit of tables per connection. */
@@ -31,6 +32,9 @@ final class ConnectionTables implements AutoCloseable {
   private final int maxTables;
   private final Map<String, OpenTable> open = new LinkedHashMap<>();
   private final Map<String, Reported> reported = new HashMap<>();
+
+  /** The transactions of renamed tables, which the next OK names. */
+  private final Map<String, Long> salvaged = new LinkedHashMap<>();
 
   /** The last number reported for a name, and how far it is above the table's own. */
   private record Reported(int tableId, long shift, long number) {}
@@ -55,8 +59,7 @@ final class ConnectionTables implements AutoCloseable {
 
   private OpenTable of(DecodedTable block) throws RefusedException {
     String key = block.name().toLowerCase(Locale.ROOT);
-    Release like = script.like();
-    if (like != Release.JULY && open.containsKey(key)) {
+    if (script.like() != Release.V10_0 && open.containsKey(key)) {
       refresh(key);
     }
     OpenTable table = open.get(key);
@@ -64,7 +67,7 @@ final class ConnectionTables implements AutoCloseable {
       if (open.size() >= maxTables) {
         throw writeError("too many distinct tables, limit: " + maxTables);
       }
-      table = new OpenTable(engine.getWalWriter(TableMaker.tableOf(block, engine, like)));
+      table = new OpenTable(engine.getWalWriter(TableMaker.tableOf(block, engine)));
       open.put(key, table);
     }
     return table;
@@ -72,8 +75,7 @@ final class ConnectionTables implements AutoCloseable {
 
   /**
    * A writer whose table was renamed stays as it is until another table takes the name, so that its
-   * commits fail. The real server then saves its deferred rows in the renamed table; this one
-   * always refuses them, as that one does if it cannot.
+   * commits fail.
    */
   private void refresh(String key) throws RefusedException {
     OpenTable table = open.get(key);
@@ -87,15 +89,19 @@ final class ConnectionTables implements AutoCloseable {
             "table is being renamed, cannot ingest [table=" + token.getTableName() + "]");
       }
     } else if (dropped || named != null) {
-      if (table.hasRows()) {
-        throw discarded(dropped ? "dropped" : "renamed", table);
+      if (table.hasRows() && dropped) {
+        throw discarded(table);
+      } else if (table.hasRows()) {
+        table.catchUp();
+        table.commit();
+        salvaged.put(table.name(), table.lastTxn());
       }
       open.remove(key).close();
     }
   }
 
-  private static RefusedException discarded(String why, OpenTable table) {
-    return writeError(why + " table discarded buffered rows, cannot acknowledge: " + table.name());
+  private static RefusedException discarded(OpenTable table) {
+    return writeError("dropped table discarded buffered rows, cannot acknowledge: " + table.name());
   }
 
   private static RefusedException writeError(String text) {
@@ -104,15 +110,18 @@ final class ConnectionTables implements AutoCloseable {
 
   /**
    * Commits each table in turn. If one fails, earlier commits stand. Rows for a dropped table are
-   * discarded, by July's server in silence.
+   * discarded, which 10.0 does not report, and later releases report after the last table.
    *
    * @param committed receives each committed table's canonical name and sequencer transaction
    *     number
    */
   void commit(ObjLongConsumer<String> committed) throws RefusedException {
+    salvaged.forEach(committed::accept);
+    salvaged.clear();
+    RefusedException discarded = null;
     for (Iterator<OpenTable> tables = open.values().iterator(); tables.hasNext(); ) {
       OpenTable table = tables.next();
-      if (!table.hasRows() && (!table.wasForced() || script.like() == Release.JULY)) {
+      if (!table.hasRows() && (!table.wasForced() || script.like() == Release.V10_0)) {
         continue;
       }
       try {
@@ -122,12 +131,13 @@ final class ConnectionTables implements AutoCloseable {
         if (!e.isTableDropped()) {
           throw e;
         }
-        if (script.like() != Release.JULY) {
-          throw discarded("dropped", table);
-        }
+        discarded = discarded == null ? discarded(table) : discarded;
         tables.remove();
         table.close();
       }
+    }
+    if (discarded != null && script.like() != Release.V10_0) {
+      throw discarded;
     }
   }
 

@@ -26,7 +26,7 @@ public final class Main {
                               count up from --port, or are any free ports if that is 0
         --host H              address to listen on (default 127.0.0.1)
         --ack-delay-millis N  delay every acknowledgement by N ms (default 0)
-        --like RELEASE        the QuestDB to imitate: july, 10.1 or 10.2
+        --like RELEASE        the QuestDB to imitate: 10.0, 10.1 or 10.2
                               (default: QUESTDB_SF_TESTSERVER_LIKE, or 10.2)
         --max-uncommitted-rows N                 as qwp.max.uncommitted.rows
         --deny-suspended-writes true|false       as cairo.wal.apply.suspended.write.denied

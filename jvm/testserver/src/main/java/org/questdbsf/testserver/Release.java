@@ -2,13 +2,13 @@ package org.questdbsf.testserver;
 
 /** The QuestDB that the test server imitates. */
 public enum Release {
-  /** The development version of July 2026, as observed: it acknowledges rows that it discards. */
-  JULY("july", "9.4.4-SNAPSHOT"),
+  /** Version 10.0.0, as observed: it acknowledges rows that it discards. */
+  V10_0("10.0", "10.0.0"),
 
-  /** Version 10.1, as read from its source and never observed: it replaces stale writers. */
+  /** Version 10.1, as observed on a build from after 10.0.0: it replaces stale writers. */
   V10_1("10.1", "10.1.0"),
 
-  /** Version 10.2, likewise only read: it also shares commits and has tiers of durability. */
+  /** Version 10.2, as read from its source: it also shares commits and has tiers of durability. */
   V10_2("10.2", "10.2.0");
 
   /** The environment variable that selects the default. */
@@ -39,6 +39,6 @@ public enum Release {
         return release;
       }
     }
-    throw new IllegalArgumentException(source + " " + word + ": not july, 10.1 or 10.2");
+    throw new IllegalArgumentException(source + " " + word + ": not 10.0, 10.1 or 10.2");
   }
 }

@@ -170,7 +170,7 @@ public final class Script {
     return change(() -> maxTables = tables);
   }
 
-  /** Imitates {@code qwp.max.uncommitted.rows}: July's OK omits the commit that it forces. */
+  /** Imitates {@code qwp.max.uncommitted.rows}: the OK of 10.0 omits the commit that it forces. */
   public Script maxUncommittedRows(int rows) {
     return change(() -> maxUncommittedRows = rows);
   }

@@ -21,12 +21,11 @@ final class TableMaker {
   }
 
   /** Returns a writable WAL table, or refuses the block. */
-  static TableToken tableOf(DecodedTable block, CairoEngine engine, Release like)
-      throws RefusedException {
-    return new TableMaker(block, engine).table(like);
+  static TableToken tableOf(DecodedTable block, CairoEngine engine) throws RefusedException {
+    return new TableMaker(block, engine).table();
   }
 
-  private TableToken table(Release like) throws RefusedException {
+  private TableToken table() throws RefusedException {
     if (!TableUtils.isValidTableName(block.name(), maxNameLength())) {
       throw refused();
     }
@@ -36,11 +35,9 @@ final class TableMaker {
     }
     if (token.isView() || token.isMatView()) {
       String kind = token.isView() ? "view" : "materialized view";
-      throw like == Release.JULY
-          ? refused()
-          : new RefusedException(
-              RefusedException.SCHEMA_MISMATCH,
-              "cannot modify %s [view=%s]".formatted(kind, token.getTableName()));
+      throw new RefusedException(
+          RefusedException.SCHEMA_MISMATCH,
+          "cannot modify %s [view=%s]".formatted(kind, token.getTableName()));
     }
     if (!token.isWal()) {
       throw new RefusedException(

@@ -17,9 +17,9 @@
  * ResultBatches} and {@code ResultColumn} (encoding). {@code Main} and {@code Host} run it as a
  * process.
  *
- * <p>It mimics QuestDB 9.4.4-SNAPSHOT, a development version of July 2026, including the cases that
- * lose acknowledged rows, or on request 10.1 ({@link org.questdbsf.testserver.Release}).
- * docs/internals/development.md lists the cases in which it is stricter.
+ * <p>It mimics QuestDB 10.2, or on request 10.1 or 10.0, including the cases that lose acknowledged
+ * rows ({@link org.questdbsf.testserver.Release}). docs/internals/development.md lists the cases in
+ * which it is stricter.
  *
  * <p>Must not depend on: {@code slot}, {@code net}'s connections or {@code sender}, because a
  * server that shares the client's transport code proves less. Only {@code qwp} (decoder) and {@code

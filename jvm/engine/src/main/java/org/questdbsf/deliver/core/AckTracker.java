@@ -79,14 +79,21 @@ final class AckTracker {
     return durableAcks.waiting() > 0;
   }
 
-  /** Handles an OK. Disconnects if it fails the audit. */
-  void onOk(ServerReply.Ok ok) throws Disconnect, TerminalFailure {
+  /**
+   * Handles an OK. Disconnects if it fails the audit.
+   *
+   * @param isOfCheckedTables whether a lookup between the frames and their commit has found no
+   *     table replaced, so that the OK need only name the tables
+   */
+  void onOk(ServerReply.Ok ok, boolean isOfCheckedTables) throws Disconnect, TerminalFailure {
     long now = context.now();
     List<TableTxn> named = audit.known(ok.tables());
     activity.accepted(named, now);
     ServerReply.Ok ours = new ServerReply.Ok(ok.sequence(), named);
     OkAudit.Evidence verdict = audit.validate(ok.sequence(), named, now);
-    if (verdict == OkAudit.Evidence.UNPROVEN) {
+    if (verdict == OkAudit.Evidence.UNDECIDED && isOfCheckedTables) {
+      verdict = OkAudit.Evidence.PROVEN;
+    } else if (verdict == OkAudit.Evidence.UNPROVEN) {
       verdict = reassess(ok);
     }
     if (verdict == OkAudit.Evidence.UNPROVEN

@@ -18,7 +18,8 @@ import org.questdbsf.replay.Transaction;
  *
  * <p>A server commits a connection's tables in the order of their first use, so a transaction
  * begins on a new connection. Its commit is sent only after a PONG has shown that the server has
- * taken all frames. Until then, a lost connection leaves no doubt that nothing is stored.
+ * taken all frames, and a lookup after it that no table was replaced. Until then, a lost connection
+ * leaves no doubt that the tables have none of the rows.
  */
 final class Bracket {
   private static final long NO_FRAME = -1;

@@ -166,7 +166,7 @@ final class FrameTransmitter {
     if (open && fsn <= context.ring.publishedFsn() && !context.plan.isRetired(fsn) && !waits(fsn)) {
       hold = attempt(fsn);
     } else if (open && bracket.awaitsCommit() && bracket.isFlushed()) {
-      bracket.commit();
+      hold = commit();
     }
     lookups.expireApproval();
     return switch (hold) {
@@ -176,6 +176,27 @@ final class FrameTransmitter {
       case VERDICT -> State.AWAITING_VERDICT;
       case EARLIER_FRAMES, WINDOW, FLUSH -> State.AWAITING_OKS;
     };
+  }
+
+  /**
+   * Commits a transaction once a lookup has shown that its tables are still those that its first
+   * frames went to. From 10.0.1 on, a server that finds another table under a name commits the rows
+   * so far to the renamed table, takes the rest into the new one, and acknowledges them all.
+   */
+  private Hold commit() {
+    if (isBlocked() && wait.untilRetry() > 0) {
+      return Hold.OBSTACLE;
+    }
+    TableWatch.Lookup found = lookups.takeForCommit().orElse(null);
+    if (found == null) {
+      return isBlocked() ? Hold.OBSTACLE : Hold.LOOKUP;
+    } else if (found.failure() != null) {
+      wait.met(found.failure(), link.host());
+      return Hold.OBSTACLE;
+    }
+    wait.end();
+    bracket.commit();
+    return Hold.NONE;
   }
 
   /** Whether the last reason to wait still holds, so that copying the frame would be in vain. */

@@ -2,6 +2,7 @@ package org.questdbsf.deliver.core;
 
 import static org.questdbsf.metadata.TableCache.later;
 
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.TableWatch;
@@ -16,6 +17,7 @@ import org.questdbsf.admission.TableWatch;
  */
 final class Lookups {
   private static final long NO_FRAME = -1;
+  private static final long COMMIT = -2;
   private static final long MOST_LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
@@ -29,7 +31,8 @@ final class Lookups {
    *
    * @param decides whether it is one that checks tables, and not one for visible rows
    * @param heldThrough the newest OK that was held when it was requested
-   * @param approves the frame that may rely on it whatever its age, or {@link #NO_FRAME}
+   * @param approves the frame that may rely on it whatever its age, {@link #COMMIT} or {@link
+   *     #NO_FRAME}
    */
   private record Pending(boolean decides, long heldThrough, long approves, long askedAt) {}
 
@@ -48,6 +51,7 @@ final class Lookups {
   private long repeated = NO_FRAME; // this frame has had a second lookup, and needs no third
   private long lead; // how long before a lookup is due it is begun, in nanoseconds
   private long answeredAt;
+  private TableWatch.Lookup forCommit; // null unless it has come and was not taken yet
   private Last last = Last.NOTHING;
   private long stoppedAt;
   private Long patience; // with each lookup, in nanoseconds; null unless the sender stops
@@ -105,6 +109,19 @@ final class Lookups {
         ask(since.getAsLong() - now > 0 ? now : since.getAsLong(), true, NO_FRAME);
       }
     }
+  }
+
+  /**
+   * Takes the answer of a lookup of the tables' identities that an earlier call has begun. Without
+   * one, a lookup is under way. A replaced table never shows here, because it ends the connection.
+   */
+  Optional<TableWatch.Lookup> takeForCommit() {
+    Optional<TableWatch.Lookup> found = Optional.ofNullable(forCommit);
+    forCommit = null;
+    if (found.isEmpty() && pending == null) {
+      ask(context.now(), false, COMMIT);
+    }
+    return found;
   }
 
   /** Lets a frame rely on the last lookup, whatever its age. */
@@ -174,6 +191,7 @@ final class Lookups {
       return HeldOks.Decision.NONE;
     }
     approved = asked.approves;
+    forCommit = approved == COMMIT ? found : null;
     lead = Math.min(2 * (context.now() - asked.askedAt), MOST_LEAD_NANOS);
     return held.decide(found, asked.heldThrough, last == Last.ACCEPT_COMPLETE);
   }

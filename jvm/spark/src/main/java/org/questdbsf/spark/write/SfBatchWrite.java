@@ -22,6 +22,7 @@ import org.questdbsf.spark.monitor.ui.QuestDbTab;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.staged.StagedRun;
 import org.questdbsf.spark.write.commit.ExactCommit;
+import org.questdbsf.spark.write.commit.SplitAppend;
 import org.questdbsf.spark.write.commit.TaskCommits;
 import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.gather.TinyTasks;
@@ -137,7 +138,10 @@ final class SfBatchWrite implements BatchWrite {
       features.observer().tasksCommitted(run, messages);
       TaskCommits.settle(run, messages);
       if (staged == null) {
-        job.commitHeld(() -> exact.commit(TaskCommits.mayHaveOtherAttempts(messages)));
+        job.commitHeld(() -> {
+          SplitAppend.rejectIfSplit(run, messages);
+          exact.commit(TaskCommits.mayHaveOtherAttempts(messages));
+        });
         StagedRun.afterCommit(() -> {
           review(messages, run.options().target());
           committed(messages);

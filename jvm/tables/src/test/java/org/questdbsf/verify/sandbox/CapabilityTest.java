@@ -16,7 +16,6 @@ class CapabilityTest {
   @CsvSource({
     "unknown [DEVELOPMENT], 1a2b, ''",
     "QuestDB Enterprise [DEVELOPMENT], 1a2b, ''",
-    "QuestDB 9.4.4-SNAPSHOT, 1a2b, ''",
     "QuestDB 10.1.0, 1a2b, COVERING_INDEXES",
     "QuestDB 10.2.0, 1a2b, COVERING_INDEXES SKIP_KEYS",
     "QuestDB 10.2.0, imitated, ''",
@@ -26,7 +25,8 @@ class CapabilityTest {
     "QuestDB 10.10.0, 1a2b, COVERING_INDEXES SKIP_KEYS MINUTE_PARTITIONS",
     "QuestDB 11.0.0, 1a2b, COVERING_INDEXES SKIP_KEYS MINUTE_PARTITIONS",
     "QuestDB Enterprise 4.1.0, 1a2b, COVERING_INDEXES",
-    "QuestDB Enterprise 4.2.0, 1a2b, COVERING_INDEXES SKIP_KEYS"
+    "QuestDB Enterprise 4.2.1, 1a2b, COVERING_INDEXES SKIP_KEYS",
+    "QuestDB Enterprise 4.2.2, 1a2b, COVERING_INDEXES SKIP_KEYS MINUTE_PARTITIONS"
   })
   void aReleaseMustSupportWhatItIsKnownToHave(String release, String commit, String required) {
     // The hyphen in the JDK's version must not make it a development build.

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
+import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
@@ -407,6 +408,11 @@ public final class LaneTables {
   /** The server cannot free a dropped staging table while a connection has written to it. */
   boolean hasStaged() {
     return !stagingTables.isEmpty();
+  }
+
+  /** See {@link TableCheck#recordFirstReceipts}. */
+  Map<String, Receipt> recordFirstReceipts() {
+    return check.recordFirstReceipts();
   }
 
   /** Creates or checks a table as the send loop does before a frame. */

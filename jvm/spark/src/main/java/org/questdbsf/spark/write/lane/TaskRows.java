@@ -6,12 +6,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TimeSpan;
@@ -71,6 +73,8 @@ public final class TaskRows {
 
   /** The rows that the lane had dropped before this task. */
   private final long unsentBefore;
+
+  private final Map<String, Receipt> firstReceipts;
 
   /** The buffers with {@code table_column}; otherwise empty. */
   private final Map<UTF8String, TableBuffer> byTable = new HashMap<>();
@@ -192,6 +196,7 @@ public final class TaskRows {
     this.firstFsn = sender.publishedFsn() + 1;
     this.framesSentBefore = sender.counters().framesSent();
     this.unsentBefore = lane.unsentRows();
+    this.firstReceipts = lane.tables().recordFirstReceipts();
     if (tableOrdinal < 0) {
       this.onlyBuffer = new TableBuffer(lane.tables().binding(settings.plan().table(), settings));
     } else {
@@ -512,6 +517,16 @@ public final class TaskRows {
                 buffer -> Names.fold(buffer.block.table()),
                 buffer -> buffer.times,
                 TimeSpan::plus));
+  }
+
+  /** Call it after the commit. Rows on disk have no destination yet. */
+  public Destinations destinations() {
+    if (!hasPublishedDirectly || settings.options().commitOn().onDisk()) {
+      return Destinations.NONE;
+    }
+    List<Receipt> first =
+        tables().keySet().stream().map(firstReceipts::get).filter(Objects::nonNull).toList();
+    return new Destinations(first, lastFsn - firstFsn + 1);
   }
 
   private Collection<TableBuffer> buffers() {

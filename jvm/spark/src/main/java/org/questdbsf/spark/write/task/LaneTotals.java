@@ -8,6 +8,7 @@ import org.questdbsf.admission.TextColumn;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.spark.report.SentRows;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.write.lane.Destinations;
 import org.questdbsf.spark.write.lane.Lane;
 import org.questdbsf.spark.write.lane.TaskRows;
 import org.questdbsf.spark.write.lane.TaskTextColumns;
@@ -20,6 +21,7 @@ final class LaneTotals {
   private final Map<String, TimeSpan> tables = new HashMap<>();
   private final List<TextColumn> textColumns = new ArrayList<>();
   private final SentRows sent;
+  private Destinations destinations = Destinations.NONE;
   private long unsent;
   private long rowsInParts;
 
@@ -34,6 +36,7 @@ final class LaneTotals {
     textColumns.addAll(TaskTextColumns.of(rows, settings));
     rows.moveSentRowsTo(sent);
     unsent += rows.unsentRows();
+    destinations = destinations.plus(rows.destinations());
     rows.tables().forEach((table, times) -> tables.merge(table, times, TimeSpan::plus));
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
@@ -51,6 +54,10 @@ final class LaneTotals {
   /** As {@link TaskRows#tables}. A staged write has only its staging table. */
   Map<String, TimeSpan> tables() {
     return tables;
+  }
+
+  Destinations destinations() {
+    return destinations;
   }
 
   List<TextColumn> textColumns() {

@@ -11,6 +11,7 @@ import org.questdbsf.spark.deadletter.executor.LetterLimit;
 import org.questdbsf.spark.json.FieldWatch;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.write.lane.Destinations;
 
 /**
  * What a task that has committed tells the driver, through {@link TaskResults}.
@@ -31,6 +32,7 @@ public record SfCommitMessage(
     long unsent,
     boolean retried,
     Map<String, TimeSpan> tables,
+    Destinations destinations,
     FieldWatch.Seen fields,
     Serializable findings,
     List<TextColumn> textColumns,
@@ -47,6 +49,7 @@ public record SfCommitMessage(
       long taskId,
       long unsent,
       Map<String, TimeSpan> tables,
+      Destinations destinations,
       FieldWatch.Seen fields,
       Serializable findings,
       List<TextColumn> textColumns,
@@ -60,6 +63,7 @@ public record SfCommitMessage(
         unsent,
         task != null && task.attemptNumber() + task.stageAttemptNumber() > 0,
         tables,
+        destinations,
         fields,
         findings,
         textColumns,
@@ -79,6 +83,7 @@ public record SfCommitMessage(
         unsent,
         retried,
         tables,
+        destinations,
         fields,
         findings,
         textColumns,
@@ -97,6 +102,7 @@ public record SfCommitMessage(
         unsent,
         retried,
         tables,
+        destinations,
         fields,
         findings,
         textColumns,
@@ -115,6 +121,7 @@ public record SfCommitMessage(
         unsent,
         retried,
         tables,
+        destinations,
         fields,
         findings,
         textColumns,

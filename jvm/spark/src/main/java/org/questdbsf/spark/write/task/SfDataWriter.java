@@ -148,6 +148,7 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
         task.id(),
         totals.unsent(),
         totals.tables(),
+        totals.destinations(),
         input.fieldsSeen(),
         output.findings(),
         totals.textColumns(),

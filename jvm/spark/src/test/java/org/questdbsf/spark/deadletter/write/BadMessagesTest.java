@@ -27,6 +27,7 @@ import org.questdbsf.spark.deadletter.executor.RowDeadLetters;
 import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.json.SampleFeed;
 import org.questdbsf.spark.report.TaskRef;
+import org.questdbsf.spark.write.lane.Destinations;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.task.InputSummary;
 import org.questdbsf.spark.write.task.OneTask;
@@ -120,7 +121,16 @@ class BadMessagesTest {
     letters.commit();
     return List.of(
         SfCommitMessage.of(
-                null, 0, 0, Map.of(), null, Collisions.NONE, List.of(), InputSummary.NONE, 1)
+                null,
+                0,
+                0,
+                Map.of(),
+                Destinations.NONE,
+                null,
+                Collisions.NONE,
+                List.of(),
+                InputSummary.NONE,
+                1)
             .with(tally));
   }
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A loopback relay that spoils the next commits: a message to the marker table, or an INSERT
@@ -34,6 +35,10 @@ public final class CommitRelay implements AutoCloseable {
   /** Runs after the next fault, before the client notices it. */
   public volatile Runnable meanwhile = () -> {};
 
+  /** Runs before the second frame with a user's rows goes to the server. */
+  public volatile Work betweenFrames = () -> {};
+
+  private final AtomicInteger frames = new AtomicInteger();
   private final int serverPort;
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
@@ -62,7 +67,7 @@ public final class CommitRelay implements AutoCloseable {
     }
   }
 
-  private interface Work {
+  public interface Work {
     void run() throws IOException, InterruptedException;
   }
 
@@ -118,6 +123,11 @@ public final class CommitRelay implements AutoCloseable {
         String text = isWebSocket ? readFrame(in, raw) : readHead(in, raw);
         if (isDown) {
           return;
+        }
+        if (text.startsWith("QWP1")
+            && !text.contains("questdb_sf_")
+            && frames.incrementAndGet() == 2) {
+          betweenFrames.run();
         }
         boolean isCommit = text.contains(isWebSocket ? "questdb_sf_commits" : "INSERT+ATOMIC");
         isWebSocket |= text.startsWith("GET /write/") || text.startsWith("GET /read/");

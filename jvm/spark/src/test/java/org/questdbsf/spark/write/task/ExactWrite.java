@@ -33,13 +33,13 @@ import org.questdbsf.spark.write.start.StartCheck;
 
 /** Runs the tasks and the driver's commit of an exactly-once append, without a Spark session. */
 public final class ExactWrite {
-  static final String COLUMNS =
+  public static final String COLUMNS =
       "(ts TIMESTAMP, who SYMBOL, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL";
   public static final long HELD = 1 << 20;
   public static final long STAGED = 0;
 
   private static final AtomicLong RUNS = new AtomicLong();
-  private static final StructType SCHEMA = StructType.fromDDL("ts TIMESTAMP, who STRING, v LONG");
+  public static final StructType SCHEMA = StructType.fromDDL("ts TIMESTAMP, who STRING, v LONG");
 
   private final LanePools pools;
   private final LaneSettings settings;
@@ -75,7 +75,7 @@ public final class ExactWrite {
   }
 
   /** The row of a value. Equal values give identical rows. */
-  static InternalRow row(long value) {
+  public static InternalRow row(long value) {
     return new GenericInternalRow(
         new Object[] {
           1_767_225_600_000_000L + value, UTF8String.fromString("w" + value % 7), value
