@@ -572,9 +572,8 @@ class OptionFields:
     """Capacity of the error queue. A full queue drops its oldest error. Default: 256."""
 
     max_symbols_per_slot: int | None = None
-    """Number of distinct symbol values after which a writer starts a new symbol dictionary. A
-    value above 900000 is reduced to 900000, with a warning in the log. The lane then opens a new
-    connection or slot. Default: 200000.
+    """Number of distinct symbol values after which a writer starts a new symbol dictionary. The
+    lane then opens a new connection or slot. Default: 200000.
     """
 
     max_name_len: int | None = None

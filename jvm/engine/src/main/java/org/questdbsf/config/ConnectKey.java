@@ -257,9 +257,7 @@ public enum ConnectKey implements Option {
       ints(1, 1_000_000),
       is("200000"),
       EVERY_WRITE,
-      "Number of distinct symbol values after which a writer starts a new symbol"
-          + " dictionary."
-          + SafeMaximum.MAX_SYMBOLS_PER_SLOT.doc()),
+      "Number of distinct symbol values after which a writer starts a new symbol dictionary."),
   CLOSE_FLUSH_TIMEOUT_MILLIS(
       millis(Integer.MIN_VALUE),
       is("5000"),

@@ -12,8 +12,6 @@ import org.slf4j.Logger;
 public enum SafeMaximum {
   /** See {@link QwpLimits#MAX_FRAME_ROWS}. */
   FRAME_ROWS(QwpLimits.MAX_FRAME_ROWS),
-  /** Leaves room below {@link QwpLimits#MAX_SYMBOLS} for the rows that are already buffered. */
-  MAX_SYMBOLS_PER_SLOT(900_000),
   /** The longest name that QWP allows. */
   MAX_NAME_LEN(127);
 
@@ -42,7 +40,6 @@ public enum SafeMaximum {
   private ConnectKey key() {
     return switch (this) {
       case FRAME_ROWS -> ConnectKey.FRAME_ROWS;
-      case MAX_SYMBOLS_PER_SLOT -> ConnectKey.MAX_SYMBOLS_PER_SLOT;
       case MAX_NAME_LEN -> ConnectKey.MAX_NAME_LEN;
     };
   }

@@ -349,9 +349,8 @@ public final class SenderConfig implements Serializable {
     return number(ConnectKey.FRAME_BYTES);
   }
 
-  /** {@code max_symbols_per_slot}, or the most that is safe if that is less. */
   public int maxSymbolsPerSlot() {
-    return SafeMaximum.MAX_SYMBOLS_PER_SLOT.clamp(this);
+    return (Integer) value(ConnectKey.MAX_SYMBOLS_PER_SLOT);
   }
 
   /** How long close() waits for acknowledgements; 0 or less means no wait. */

@@ -23,11 +23,8 @@ public final class QwpLimits {
   /** UTF-8 bytes of a table's or column's name. */
   public static final int MAX_NAME_BYTES = 127;
 
-  /** Symbol dictionary entries, when writing. This is the limit of servers before 10.0. */
-  public static final int MAX_SYMBOLS = 1_000_000;
-
-  /** Symbol dictionary entries, when reading. Other clients write up to the server's limit. */
-  public static final int MAX_SYMBOLS_READ = 2_000_000;
+  /** Entries of a symbol dictionary. */
+  public static final int MAX_SYMBOLS = 2_000_000;
 
   /** UTF-8 bytes of one symbol. */
   public static final int MAX_SYMBOL_BYTES = 1024 * 1024;

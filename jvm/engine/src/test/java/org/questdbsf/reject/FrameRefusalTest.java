@@ -29,7 +29,7 @@ class FrameRefusalTest {
           3 | long arrays are not supported, only double arrays
           5 | invalid magic bytes
           5 | table name too long: 200 bytes (max 127)
-          5 | delta symbol dictionary size exceeds limit: 1000001
+          5 | delta symbol dictionary size exceeds limit: 2000001
           6 | failed to create table update details for: a/b
           8 | replica access is read-only
           8 | Write permission denied

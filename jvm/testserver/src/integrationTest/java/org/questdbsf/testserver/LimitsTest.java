@@ -83,15 +83,13 @@ class LimitsTest extends WithSharedServer {
   }
 
   @Test
-  void theDictionaryHasAMillionSymbols() throws IOException {
+  void theDictionaryHasTwoMillionSymbols() throws IOException {
     try (RawClient client = RawClient.open(server.port())) {
-      client.message(new RawMessage().symbols(1_000_000).bytes());
+      client.message(new RawMessage().symbols(2_000_000).bytes());
       assertEquals(Map.of(), assertOk(0, client));
-      client.message(new RawMessage().symbolsFrom(1_000_000).symbols(1).bytes());
+      client.message(new RawMessage().symbolsFrom(2_000_000).symbols(1).bytes());
       assertRefused(
-          RefusedException.PARSE_ERROR,
-          "delta symbol dictionary size exceeds limit: 1000001",
-          client);
+          RefusedException.PARSE_ERROR, "offset 15: delta count is 1, not 0 to 0", client);
     }
   }
 

@@ -59,7 +59,7 @@ final class ColumnDecoder {
     List<String> local = null;
     if (symbols == null) {
       int at = in.at();
-      int count = in.readVarint("the dictionary of " + what, 0, QwpLimits.MAX_SYMBOLS_READ);
+      int count = in.readVarint("the dictionary of " + what, 0, QwpLimits.MAX_SYMBOLS);
       local = MessageDecoder.readStrings(in, at, count);
     }
     if (values > in.left()) {

@@ -120,9 +120,9 @@ public final class MessageDecoder {
   }
 
   private static SymbolDelta readDelta(Cursor in) throws MalformedMessageException {
-    int start = in.readVarint("delta start", 0, QwpLimits.MAX_SYMBOLS_READ);
+    int start = in.readVarint("delta start", 0, QwpLimits.MAX_SYMBOLS);
     int countAt = in.at();
-    int count = in.readVarint("delta count", 0, QwpLimits.MAX_SYMBOLS_READ - start);
+    int count = in.readVarint("delta count", 0, QwpLimits.MAX_SYMBOLS - start);
     return new SymbolDelta(start, readStrings(in, countAt, count));
   }
 
