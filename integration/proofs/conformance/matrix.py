@@ -1,6 +1,6 @@
 """Reads and records how a server handles every pair of wire type and column type.
 
-``matrix.tsv`` was recorded against QuestDB 9.4.4-SNAPSHOT, a development version of July 2026.
+``matrix.tsv`` has the answers of QuestDB 10.0.0.
 Each line has a wire type, a value, a column, the reply status and the answer. The answer is the value read back over
 SQL, or the error text of a refusal. Sent and read values are JSON.
 
