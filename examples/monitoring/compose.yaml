@@ -11,13 +11,13 @@ name: questdb-sf
 
 services:
   questdb:
-    image: ${QUESTDB_IMAGE:-questdb-sf/testserver:0.12.0}
+    image: ${QUESTDB_IMAGE:-questdb-sf/testserver:0.13.0}
     ports: ["127.0.0.1:9000:9000"]
     volumes: ["questdb:/var/lib/questdb"]
 
   spark:
     image: ${SPARK_IMAGE:-apache/spark:4.0.1}
-    command: [/opt/spark/bin/spark-submit, --properties-file, /app/spark.conf, --jars, /jars/questdb-sf-bundle-0.12.0.jar, /app/stream.py]
+    command: [/opt/spark/bin/spark-submit, --properties-file, /app/spark.conf, --jars, /jars/questdb-sf-bundle-0.13.0.jar, /app/stream.py]
     working_dir: /opt/spark/work-dir
     environment:
       QUESTDB_ADDR: questdb:9000
