@@ -15,6 +15,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.frame.FrameCopy;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.replay.Transaction;
@@ -39,9 +40,6 @@ public final class DriverRows implements HeldRows, AutoCloseable {
 
   /** For the headers of a segment and a frame, and for the names that staging adds. */
   private static final long SPARE_BYTES = 8 << 10;
-
-  /** A server's dictionary takes no more for one connection. */
-  private static final long MAX_SYMBOLS = 1_000_000;
 
   /** Is told that the commit takes a while. */
   @FunctionalInterface
@@ -111,7 +109,7 @@ public final class DriverRows implements HeldRows, AutoCloseable {
   public boolean fitTransaction() {
     return results.stream().allMatch(task -> task.staged().isEmpty())
         && parts.stream().allMatch(part -> part.rows() < MarkerTables.USUAL_ROW_LIMIT)
-        && frames.stream().mapToLong(StoredFrame::symbolEnd).sum() <= MAX_SYMBOLS;
+        && frames.stream().mapToLong(StoredFrame::symbolEnd).sum() <= QwpLimits.MAX_SYMBOLS;
   }
 
   @Override
