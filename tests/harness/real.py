@@ -18,7 +18,10 @@ _SETTING_OF = {
 """Test server options that have an equivalent QuestDB setting."""
 IDLE_WORKERS = {
     f"QDB_{pool}_WORKER_{step}_THRESHOLD": loops
-    for pool in ("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH", "VIEW_COMPILER", "EXPORT")
+    for pool in (
+        *("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH", "LIVE_VIEW_REFRESH"),
+        *("VIEW_COMPILER", "EXPORT"),
+    )
     for step, loops in (("YIELD", "1"), ("NAP", "2"), ("SLEEP", "50"))
 }
 """By default an idle worker spins after each job, which starves the tests of CPU."""
