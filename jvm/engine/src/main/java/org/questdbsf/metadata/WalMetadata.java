@@ -420,6 +420,22 @@ public final class WalMetadata {
     return new Recent((Long) row.get(0), (Long) row.get(1));
   }
 
+  /** Whether a write has followed a schema change or a rename, both in the last milliseconds. */
+  public static boolean hasWriteAfterChange(
+      SqlOverHttp sql, Endpoint host, String table, long id, long millis)
+      throws SqlFailure, InterruptedException {
+    String query =
+        ("SELECT min(CASE WHEN walId < 0 THEN sequencerTxn END), max(CASE WHEN walId > 0 THEN"
+                + " sequencerTxn END) FROM %s WHERE (now()::long - timestamp::long) / 1000 <= %s")
+            .formatted(transactions(table, id), millis);
+    return sql.lookUp(host, query, false).rows().stream()
+        .anyMatch(
+            row ->
+                row.get(0) instanceof Long change
+                    && row.get(1) instanceof Long write
+                    && write > change);
+  }
+
   /** The question for so many {@link Early} transactions. */
   static String earliest(TableDescription table, int count) {
     return "sequencerTxn::string,timestamp::long::string,walId=1 AND rowCount IS NULL FROM(%s LIMIT %s)"

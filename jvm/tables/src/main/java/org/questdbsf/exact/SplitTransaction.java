@@ -47,15 +47,12 @@ record SplitTransaction(StagingSql db, AppendKey key) {
     }
   }
 
-  /** Whether the WAL ends with rows instead of the rename, and these are newer than the attempt. */
   private boolean hasCommit(Marker intent, String renamed, long began)
       throws SqlFailure, InterruptedException {
-    long id = intent.count().tableId();
+    long millis = TimeUnit.NANOSECONDS.toMillis(db.clock().nanoTime() - began);
     try {
-      long last = WalMetadata.lastLogged(db.sql(), db.host(), renamed, id);
-      WalMetadata.Recent end = WalMetadata.recent(db.sql(), db.host(), renamed, id, last - 1);
-      long millis = TimeUnit.NANOSECONDS.toMillis(db.clock().nanoTime() - began);
-      return end.changes() == 0 && end.idleMillis() <= millis;
+      return WalMetadata.hasWriteAfterChange(
+          db.sql(), db.host(), renamed, intent.count().tableId(), millis);
     } catch (SqlFailure e) {
       if (e.isTableMissing()) {
         return false;

@@ -163,30 +163,9 @@ public final class BatchJob {
     WriteSummary summary = summary();
     if (staged != null) {
       staged.close();
-      WarningLog.warn(
-          LOG,
-          WarningCode.WRITE_FAILED,
-          "{} failed. {}",
-          this,
-          stagedError == null ? tableState() : causeOf(stagedError));
-    } else if (run.settings().holdsRows()) {
-      String stored = run.settings().holdsAllRows() ? UNCHANGED : UNCHANGED_WITHOUT_KEYS;
-      WarningLog.warn(
-          LOG,
-          WarningCode.WRITE_FAILED,
-          "{} failed. {}",
-          this,
-          stagedError == null ? stored : causeOf(stagedError));
-    } else {
-      WarningLog.warn(
-          LOG,
-          WarningCode.WRITE_FAILED,
-          "{} failed. {} rows of finished tasks are {}, and possibly rows of unfinished tasks. A"
-              + " rerun duplicates them unless the table has DEDUP UPSERT KEYS.",
-          this,
-          summary.rows(),
-          run.options().commitOn().onDisk() ? "in slots or in the table" : "in the table");
     }
+    String outcome = stagedError != null ? causeOf(stagedError) : afterFailedTask(summary);
+    WarningLog.warn(LOG, WarningCode.WRITE_FAILED, "{} failed. {}", this, outcome);
     if (stagedError != null) {
       failed(causeOf(stagedError), summary); // now, so that health shows it when a stop() returns
     } else if ((staged != null && watch.cause.isDone()) || awaitCauseInOutage()) {
@@ -195,6 +174,18 @@ public final class BatchJob {
       // The listener bus must not wait for the driver's state.
       watch.cause.thenAcceptAsync(cause -> failed(cause, summary));
     }
+  }
+
+  private String afterFailedTask(WriteSummary summary) {
+    if (staged != null) {
+      return tableState();
+    } else if (run.settings().holdsRows()) {
+      return run.settings().holdsAllRows() ? UNCHANGED : UNCHANGED_WITHOUT_KEYS;
+    }
+    return "%s rows of finished tasks are %s, and possibly rows of unfinished tasks. A rerun duplicates them unless the table has DEDUP UPSERT KEYS."
+        .formatted(
+            summary.rows(),
+            run.options().commitOn().onDisk() ? "in slots or in the table" : "in the table");
   }
 
   /**

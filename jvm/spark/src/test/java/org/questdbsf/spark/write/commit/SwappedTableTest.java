@@ -29,7 +29,7 @@ import org.questdbsf.testserver.Release;
 class SwappedTableTest extends ExactFixture {
   private static final List<Long> ROWS = values(0, 6);
 
-  private String old = table + "_old";
+  private volatile String old = table + "_old";
   private SqlOverHttp sql;
 
   @AfterEach
@@ -84,6 +84,23 @@ class SwappedTableTest extends ExactFixture {
     assertEquals(2L, oldRows());
     append();
     assertRows(ROWS);
+  }
+
+  @Test
+  void aSecondRenameDoesNotHideThoseRows() throws Exception {
+    String last = old;
+    old = table + "_tmp";
+    afterFirstFrame(() -> {
+      swap();
+      relay.betweenFrames =
+          () -> {
+            server.awaitRows(old, 2);
+            server.sql("RENAME TABLE %s TO %s".formatted(old, last));
+            old = last;
+          };
+    });
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, this::append);
+    assertRows();
   }
 
   @Test

@@ -35,7 +35,7 @@ public final class CommitRelay implements AutoCloseable {
   /** Runs after the next fault, before the client notices it. */
   public volatile Runnable meanwhile = () -> {};
 
-  /** Runs before the second frame with a user's rows goes to the server. */
+  /** Runs once, before the next frame with a user's rows but the first goes to the server. */
   public volatile Work betweenFrames = () -> {};
 
   private final AtomicInteger frames = new AtomicInteger();
@@ -126,8 +126,10 @@ public final class CommitRelay implements AutoCloseable {
         }
         if (text.startsWith("QWP1")
             && !text.contains("questdb_sf_")
-            && frames.incrementAndGet() == 2) {
-          betweenFrames.run();
+            && frames.incrementAndGet() > 1) {
+          Work once = betweenFrames;
+          betweenFrames = () -> {};
+          once.run();
         }
         boolean isCommit = text.contains(isWebSocket ? "questdb_sf_commits" : "INSERT+ATOMIC");
         isWebSocket |= text.startsWith("GET /write/") || text.startsWith("GET /read/");
