@@ -129,6 +129,21 @@ def test_a_read_does_not_wait_for_a_distant_flush(spark, server, table):
         read(f"{table}_v").count()
 
 
+def test_a_new_column_does_not_erase_history(spark, server, table):
+    create_table(server, table, KEYS)
+    create_view(server, f"{table}_v", table)
+    server.await_count(f"{table}_v", 72)
+    server.sql(f"ALTER TABLE {table} DROP PARTITION LIST '1970-01-01'")
+    server.await_applied(table)
+    rows = spark.sql(HOURS.format(72, 73)).selectExpr("*", "1 extra")
+    save = rows.write.format("questdb-sf").mode("append").option("addr", server.addr).save
+    with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*new columns"):
+        save(table)
+    assert server.count(f"{table}_v") == 72
+    save(table, allow="VIEW_HISTORY_LOST")
+    server.assert_count(table, 49)
+
+
 def test_each_statement_is_followed_or_rejected(spark, server, table, catalog, spark_log):
     def rows(name):
         return execute(spark, f"SELECT * FROM {name}", addr=server.addr).collect()

@@ -28,7 +28,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.sqltext.StoredQuery;
 import org.questdbsf.sqltext.WindowQuery;
 import org.questdbsf.staged.refresh.BaseChange;
-import org.questdbsf.staged.refresh.LiveViewRules;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.refresh.Views.Change;
 import org.questdbsf.staged.server.Partitions;
@@ -174,19 +173,13 @@ public final class ViewGuard {
     }
   }
 
-  /** Before 10.3, the first late row after any change of a table's definition rebuilds the view. */
   private void checkLiveHistory(String name) throws SqlFailure, InterruptedException {
     if (listed == null && (clause.startsWith("add ") || clause.startsWith("dedup"))) {
       long since = db.clock().nanoTime() - RECENT_LOOKUP.toNanos();
       listed = KnownViews.unlessUnrelated(db.sql(), db.host(), Names.fold(name), since);
     }
-    for (MaterializedView view : views().liveOn(name)) {
-      LiveViewRules rules = LiveViewRules.of(db, view); // its lookup also shows the release
-      if (db.release().number() == 0 || db.release().repairsLiveViewsByTime()) {
-        rules.requireNoHistoryIn(
-            TimeRanges.all(), "at a later write, once the table's definition has changed", allowed);
-      }
-    }
+    String when = "at a later write, once the table's definition has changed";
+    DefinitionChange.check(db, views(), name, when, allowed);
   }
 
   private void leave(String table, List<MaterializedView> views, String why) {

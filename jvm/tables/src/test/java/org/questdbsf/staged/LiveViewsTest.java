@@ -14,10 +14,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
 import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.statement.DefinitionChange;
 
 /** A read of a live view is current or fails, and a statement leaves it right or is rejected. */
 class LiveViewsTest extends WithDays {
@@ -181,9 +185,24 @@ class LiveViewsTest extends WithDays {
       assertRejected(
           VIEW_HISTORY_LOST, "at a later write", () -> execute("ALTER TABLE {} " + clause));
     }
-    replaceThird("a");
+    assertRejected(VIEW_HISTORY_LOST, "first partition", () -> replaceThird("a"));
+    delete("ts = '2026-01-13T01:00'");
     allow(VIEW_HISTORY_LOST);
     execute("ALTER TABLE {} DROP COLUMN note");
+  }
+
+  @Test
+  void aWriteAddsNoColumnBesideHistory() throws Exception {
+    addColumn(List.of());
+    sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
+    assertRejected(VIEW_HISTORY_LOST, "new columns", () -> addColumn(List.of()));
+    addColumn(List.of("VIEW_HISTORY_LOST"));
+  }
+
+  private void addColumn(List<String> allowed) throws InterruptedException {
+    SqlOverHttp sql = gateway.client("", EngineContext.shared());
+    long now = sql.context().clock().nanoTime();
+    DefinitionChange.checkWrite(sql, gateway.endpoint(), table, now, Allowed.of(allowed));
   }
 
   @Test

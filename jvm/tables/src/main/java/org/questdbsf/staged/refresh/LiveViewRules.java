@@ -144,6 +144,23 @@ public record LiveViewRules(StagingSql db, MaterializedView view, Partitions bas
    */
   public void requireNoHistoryIn(TimeRanges times, String when, Allowed allowed)
       throws SqlFailure, InterruptedException {
+    rejectHistoryIn(times, "erase them " + when, allowed);
+  }
+
+  /** Rejects a rewrite of the first partition, whose windows may reach back to expired rows. */
+  void requireNoHistoryBefore(Instant inserted, TimeRanges removed, Allowed allowed)
+      throws SqlFailure, InterruptedException {
+    TimeRanges filled = base.filled();
+    if (!filled.isEmpty() && !base.partitionAt(inserted).start().isAfter(filled.start())) {
+      rejectHistoryIn(
+          TimeRanges.before(filled.start()).minus(removed),
+          "compute the windows of the table's first partition again without them",
+          allowed);
+    }
+  }
+
+  private void rejectHistoryIn(TimeRanges times, String effect, Allowed allowed)
+      throws SqlFailure, InterruptedException {
     if (allowed.lifts(VIEW_HISTORY_LOST) || allowed.lifts(VIEW_LEFT_STALE) || times.isEmpty()) {
       return;
     }
@@ -156,9 +173,9 @@ public record LiveViewRules(StagingSql db, MaterializedView view, Partitions bas
       throw Allowed.rejection(
           VIEW_HISTORY_LOST,
           ("cannot change table '%s'. Live view '%s' has rows that its base can no longer produce,"
-                  + " such as that of %s. QuestDB would erase them %s.")
-              .formatted(view.base(), view.name(), orphan.get().first(), when),
-          "To erase the history");
+                  + " such as that of %s. QuestDB would %s.")
+              .formatted(view.base(), view.name(), orphan.get().first(), effect),
+          "To give up the history");
     }
   }
 

@@ -44,6 +44,7 @@ import org.questdbsf.spark.write.plan.SenderSettings;
 import org.questdbsf.spark.write.plan.TaskSlots;
 import org.questdbsf.spark.write.plan.TextColumns;
 import org.questdbsf.staged.request.Replaced;
+import org.questdbsf.statement.DefinitionChange;
 import org.slf4j.Logger;
 
 /**
@@ -377,6 +378,10 @@ public final class StartCheck {
             : replaced instanceof Replaced.All;
     if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
       rules.checkNewColumns();
+      if (live != null && !spec.additionsTo(table).isEmpty()) {
+        DefinitionChange.checkWrite(
+            target.sql(), target.server(), table.name(), target.lookupBegan(), options.allowed());
+      }
     }
     if (reach == Reach.READ && !streaming && enclosing == null) {
       rules.checkZeros(/* resumes= */ false);
