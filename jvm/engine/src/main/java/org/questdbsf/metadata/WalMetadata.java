@@ -429,11 +429,10 @@ public final class WalMetadata {
                 + " sequencerTxn END) FROM %s WHERE (now()::long - timestamp::long) / 1000 <= %s")
             .formatted(transactions(table, id), millis);
     return sql.lookUp(host, query, false).rows().stream()
-        .anyMatch(
-            row ->
-                row.get(0) instanceof Long change
-                    && row.get(1) instanceof Long write
-                    && write > change);
+        .anyMatch(row ->
+            row.get(0) instanceof Long change
+                && row.get(1) instanceof Long write
+                && write > change);
   }
 
   /** The question for so many {@link Early} transactions. */

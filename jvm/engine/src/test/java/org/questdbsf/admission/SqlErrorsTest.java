@@ -106,7 +106,7 @@ class SqlErrorsTest {
     status = 500;
     assertFalse(isFinal("unexpected token [x]"));
     status = 403;
-    assertFalse(isFinal("Write permission denied"));
+    assertFalse(isFinal("Access denied for writer [CREATE TABLE]"));
   }
 
   /** A server that lets nobody make a table is not waited for. */
@@ -120,11 +120,17 @@ class SqlErrorsTest {
     TableCheck check = new TableCheck(sql);
     check.require(spec);
     status = 403;
-    said = "replica access is read-only";
+    said = "Access denied for writer";
     AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> check.admit(endpoint));
     assertTrue(e.terminal());
     assertEquals(ErrorCode.TABLE_MISSING, e.error().code());
-    assertTrue(e.getMessage().contains("HTTP 403, replica access is read-only"), e.getMessage());
+    assertTrue(e.getMessage().contains("HTTP 403, Access denied for writer"), e.getMessage());
+
+    said = "replica access is read-only";
+    e = assertThrows(AdmissionDenied.class, () -> check.admit(endpoint));
+    assertTrue(e.terminal());
+    assertEquals(ErrorCode.SERVER_REJECTED, e.error().code());
+    assertTrue(e.getMessage().contains("The server is read-only"), e.getMessage());
 
     status = 400;
     said = "Could not create table, No space left [size=4096, fd=17]";
