@@ -84,7 +84,9 @@ class NewerViews:
         names = ", ".join(map(_literal, ["", *self._views.copy()]))
         kind = f"(CASE WHEN table_name IN ({names}) THEN 'M' ELSE table_type END)"
         if "tables()" in statement:
-            return run(re.sub(r"\btable_type\b(?=,'/'| = )", kind, statement))
+            statement = re.sub(r"\btable_type\b(?=,'/'| = | IN )", kind, statement)
+            if "materialized_views()" not in statement:
+                return run(statement)
         words = set(re.findall(r"\w+", statement))
         if not words & {"MATERIALIZED", "materialized_views"} and not any(
             words & {view.name, view.base} for view in self._views.copy().values()
