@@ -18,6 +18,7 @@ RANGE = "OVER (PARTITION BY k ORDER BY ts RANGE '3' HOUR PRECEDING) total FROM {
 KEYS = "DEDUP UPSERT KEYS(ts, k)"
 DAY = "ts >= '1970-01-02 00:00:00Z' AND ts < '1970-01-03 00:00:00Z'"
 HOURS = "SELECT timestamp_seconds(id * 3600) ts, 'a' k, id * 2 v, 0 other FROM range({}, {})"
+MERGE = "MERGE INTO {q} USING (SELECT * FROM range(30, 33)) s ON v = id WHEN MATCHED THEN DELETE"
 
 FOLLOWED = [
     ("", ANCHOR, "DELETE FROM {q} WHERE v = 35"),
@@ -26,8 +27,8 @@ FOLLOWED = [
     ("", RANGE, f"INSERT INTO {{q}} REPLACE WHERE {DAY} {HOURS.format(24, 48)}"),
     ("", ANCHOR, f"INSERT OVERWRITE {{q}} {HOURS.format(0, 72)}"),
     (KEYS, ROWS, "UPDATE {q} SET v = 0 WHERE v IN (24, 71)"),
-    (KEYS, ROWS, "MERGE INTO {q} USING range(30, 33) ON v = id WHEN MATCHED THEN DELETE"),
-    ("", ANCHOR, "MERGE INTO {q} USING range(30, 33) ON v = id WHEN MATCHED THEN DELETE"),
+    (KEYS, ROWS, MERGE),
+    (KEYS, ANCHOR, MERGE),
     ("", ANCHOR, "ALTER TABLE {q} DROP COLUMN other"),
     ("", ANCHOR, "ALTER TABLE {t} DEDUP ENABLE UPSERT KEYS(ts, k)"),
 ]
