@@ -78,7 +78,7 @@ class KnownRefusalsTest {
           3 | cannot insert into non-WAL table: t          | SET TYPE WAL
           3 | new columns not allowed [table=t, column=w]  | line.auto.create.new.columns
           3 | invalid column name [table=t, column=a.b]    | Rename the column
-          8 | replica access is read-only                  | set addr to a writable one
+          8 | replica access is read-only                  | Set addr to a server that accepts writes
           9 | designated timestamp column cannot be NULL   | cannot be NULL
           """)
   void aPermanentRefusalEndsTheQueryAtOnce(int status, String text, String advice)
