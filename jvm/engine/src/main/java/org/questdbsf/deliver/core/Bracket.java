@@ -18,8 +18,8 @@ import org.questdbsf.replay.Transaction;
  *
  * <p>A server commits a connection's tables in the order of their first use, so a transaction
  * begins on a new connection. Its commit is sent only after a PONG has shown that the server has
- * taken all frames, and a lookup after it that no table was replaced. Until then, a lost connection
- * leaves no doubt that the tables have none of the rows.
+ * taken all frames, and, if there are several, a lookup after it that no table was replaced. Until
+ * then, a lost connection leaves no doubt that the tables have none of the rows.
  */
 final class Bracket {
   private static final long NO_FRAME = -1;
@@ -63,6 +63,11 @@ final class Bracket {
     return isOpen()
         && closingSequence == Long.MAX_VALUE
         && wire.inFlight().nextFsn() > transaction.last();
+  }
+
+  /** Whether the rows went in several messages. One message goes to one table, whole. */
+  boolean mayBeSplit() {
+    return isOpen() && frames.stream().filter(fsn -> fsn != NO_FRAME).skip(1).findAny().isPresent();
   }
 
   boolean awaitsVerdict() {

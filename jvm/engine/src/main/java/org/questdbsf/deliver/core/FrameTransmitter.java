@@ -166,7 +166,10 @@ final class FrameTransmitter {
     if (open && fsn <= context.ring.publishedFsn() && !context.plan.isRetired(fsn) && !waits(fsn)) {
       hold = attempt(fsn);
     } else if (open && bracket.awaitsCommit() && bracket.isFlushed()) {
-      hold = commit();
+      hold = bracket.mayBeSplit() ? checkTablesForCommit() : Hold.NONE;
+      if (hold == Hold.NONE) {
+        bracket.commit();
+      }
     }
     lookups.expireApproval();
     return switch (hold) {
@@ -179,11 +182,11 @@ final class FrameTransmitter {
   }
 
   /**
-   * Commits a transaction once a lookup has shown that its tables are still those that its first
+   * Holds a commit back until a lookup has shown that its tables are still those that its first
    * frames went to. From 10.0.1 on, a server that finds another table under a name commits the rows
    * so far to the renamed table, takes the rest into the new one, and acknowledges them all.
    */
-  private Hold commit() {
+  private Hold checkTablesForCommit() {
     if (isBlocked() && wait.untilRetry() > 0) {
       return Hold.OBSTACLE;
     }
@@ -195,7 +198,6 @@ final class FrameTransmitter {
       return Hold.OBSTACLE;
     }
     wait.end();
-    bracket.commit();
     return Hold.NONE;
   }
 

@@ -84,7 +84,7 @@ final class Session {
       acks.onDurableAck(durable);
     } else if (reply instanceof ServerReply.Ok ok && bracket.counts(ok)) {
       boolean isNews = !audit.isAnswered(ok.sequence());
-      acks.onOk(ok, /* isOfCheckedTables= */ bracket.isOpen());
+      acks.onOk(ok, /* isOfCheckedTables= */ bracket.mayBeSplit());
       if (isNews && !held.isEmpty()) {
         keepalive.progressed(context.now());
       }
