@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests tables that change after a connection has written to them. The test server loses
@@ -199,26 +199,39 @@ class TableChangesTest extends WithSharedServer {
     }
   }
 
+  private static void defer(RawClient client, String table) throws IOException {
+    client.message(Messages.deferred(Messages.row(table, 2)));
+    client.ping();
+    assertEquals(RawClient.PONG, client.read().opcode());
+  }
+
   @ParameterizedTest
-  @CsvSource({"dropped,true", "dropped,false", "renamed,false"})
-  void tenOneRefusesWhatItDiscards(String event, boolean atCommit) throws IOException {
+  @ValueSource(booleans = {true, false})
+  void tenOneRefusesWhatItDiscards(boolean atCommit) throws IOException {
     server.script().like(Release.V10_1);
-    String table = "discards_" + event + "_" + atCommit;
+    String table = "discards_" + atCommit;
     try (RawClient client = writerOf(table)) {
-      client.message(Messages.deferred(Messages.row(table, 2)));
-      client.ping();
-      assertEquals(RawClient.PONG, client.read().opcode());
-      if (event.equals("dropped")) {
-        server.sql("DROP TABLE " + table);
-      } else {
-        server.sql("RENAME TABLE " + table + " TO " + table + "_away");
-        server.sql("CREATE TABLE " + table + " (LIKE " + table + "_away)");
-      }
+      defer(client, table);
+      server.sql("DROP TABLE " + table);
       client.message(atCommit ? Messages.commit() : Messages.row(table, 3));
       RawClient.Frame error = client.read();
       assertEquals(RefusedException.WRITE_ERROR, error.status());
       assertEquals(
-          event + " table discarded buffered rows, cannot acknowledge: " + table, error.text());
+          "dropped table discarded buffered rows, cannot acknowledge: " + table, error.text());
+    }
+  }
+
+  @Test
+  void tenOneCommitsDeferredRowsToARenamedTable() throws IOException {
+    server.script().like(Release.V10_1);
+    try (RawClient client = writerOf("split")) {
+      defer(client, "split");
+      server.sql("RENAME TABLE split TO split_away");
+      server.sql("CREATE TABLE split (LIKE split_away)");
+      client.message(Messages.row("split", 3));
+      assertOk(client, 2, Map.of("split_away", 3L, "split", 1L));
+      assertEquals(List.of(1L, 2L), values("v", "split_away", 2));
+      assertEquals(List.of(3L), values("v", "split", 1));
     }
   }
 
