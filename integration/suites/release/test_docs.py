@@ -91,7 +91,8 @@ def test_every_block_is_run() -> None:
         "docs/migration.md": 1,  # the job before the move, which writes to another sink
         "docs/dimensions.md": 3,  # test_delta.py runs the script and the query
         "docs/job.md": 7,  # test_first_job.py, test_testing.py and `make clusters`
-        "docs/views.md": 4,  # test_first_job.py, test_examples.py, test_sources.py and `make clusters`
+        # test_first_job.py, test_examples.py, test_sources.py, test_live_views.py and `make clusters`
+        "docs/views.md": 5,
         "docs/sources.md": 6,  # `make clusters` runs the commands of these pages.
         "docs/losses.md": 3,
         "docs/deployment.md": 7,

@@ -8,6 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from questdb_sf.spark import await_visible, execute
+from tests.harness.pages import block
+from tests.harness.server import REPOSITORY
 from tests.harness.waiting import eventually
 
 pytestmark = [pytest.mark.spark, pytest.mark.real]
@@ -128,6 +130,15 @@ def test_a_read_does_not_wait_for_a_distant_flush(spark, server, table):
     add_hours(server, table, 73, 1)
     with pytest.raises(Exception, match=r"TABLE_SUSPENDED.*next flush"):
         read(f"{table}_v").count()
+
+
+def test_the_view_of_the_manual_keeps_a_running_total(spark, server):
+    columns = "(ts TIMESTAMP, meter SYMBOL, kwh DOUBLE) TIMESTAMP(ts)"
+    server.sql(f"CREATE TABLE readings {columns} PARTITION BY DAY WAL")
+    execute(spark, block(REPOSITORY / "docs/views.md", "CREATE LIVE VIEW"), addr=server.addr)
+    server.sql("INSERT INTO readings VALUES (1, 'a', 1.5), (2, 'a', 2.0)")
+    view = spark.read.format("questdb-sf").load("energy_so_far", addr=server.addr)
+    assert [row.kwh for row in view.orderBy("ts").collect()] == [1.5, 3.5]
 
 
 def test_a_new_column_does_not_erase_history(spark, server, table):
