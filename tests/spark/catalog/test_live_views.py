@@ -141,7 +141,7 @@ def test_the_view_of_the_manual_keeps_a_running_total(spark, server):
     assert [row.kwh for row in view.orderBy("ts").collect()] == [1.5, 3.5]
 
 
-def test_a_new_column_does_not_erase_history(spark, server, table):
+def test_a_new_column_or_an_update_does_not_erase_history(spark, server, table, catalog):
     create_table(server, table, KEYS)
     create_view(server, f"{table}_v", table)
     server.await_count(f"{table}_v", 72)
@@ -151,6 +151,8 @@ def test_a_new_column_does_not_erase_history(spark, server, table):
     save = rows.write.format("questdb-sf").mode("append").option("addr", server.addr).save
     with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*new columns"):
         save(table)
+    with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*first partition"):
+        spark.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
     assert server.count(f"{table}_v") == 72
     save(table, allow="VIEW_HISTORY_LOST")
     server.assert_count(table, 49)

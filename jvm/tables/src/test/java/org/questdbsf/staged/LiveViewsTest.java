@@ -187,6 +187,8 @@ class LiveViewsTest extends WithDays {
     }
     assertRejected(VIEW_HISTORY_LOST, "first partition", () -> replaceThird("a"));
     delete("ts = '2026-01-13T01:00'");
+    sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, k)"); // the overwrite becomes an upsert
+    assertRejected(VIEW_HISTORY_LOST, "first partition", () -> replaceThird("a"));
     allow(VIEW_HISTORY_LOST);
     execute("ALTER TABLE {} DROP COLUMN note");
   }

@@ -147,7 +147,7 @@ public record LiveViewRules(StagingSql db, MaterializedView view, Partitions bas
     rejectHistoryIn(times, "erase them " + when, allowed);
   }
 
-  /** Rejects a rewrite of the first partition, whose windows may reach back to expired rows. */
+  /** Rejects a change of the first partition, whose windows may reach back to expired rows. */
   void requireNoHistoryBefore(Instant inserted, TimeRanges removed, Allowed allowed)
       throws SqlFailure, InterruptedException {
     TimeRanges filled = base.filled();

@@ -301,9 +301,7 @@ final class RefreshRules {
         TimeRanges recomputed = TimeRanges.of(change.inserted().start(), null);
         TimeRanges kept = recomputed.minus(change.removed().wholeTimes());
         rules.requireNoHistoryIn(kept, "when it takes the earlier rows of this statement", allowed);
-        if (removesRows) {
-          rules.requireNoHistoryBefore(recomputed.start(), change.removed().wholeTimes(), allowed);
-        }
+        rules.requireNoHistoryBefore(recomputed.start(), change.removed().wholeTimes(), allowed);
       }
     } catch (SqlFailure | SfException e) {
       why = Optional.of(whyUnreadable(e)).filter(unused -> removesRows);
