@@ -21,6 +21,7 @@ _PLANNED = re.compile(r'(?<="batchTimestampMs":)\d+')
 _SINCE = re.compile(r"^\d{13}$")
 _TABLE_ID = 5
 """The position of the target's id among the words of a marker."""
+_INSERT_TIME = 13
 
 
 def save(server, targets, checkpoint, directory):
@@ -72,7 +73,7 @@ def restore(server, directory, age=timedelta(), markers=True):
         words = detail.split(" ")
         words[_TABLE_ID] = ids.get(int(words[_TABLE_ID], 36), words[_TABLE_ID])
         if words[0] == "staged":
-            words[-1] = str(now())
+            words[_INSERT_TIME] = str(now())
         database.insert(server, table, [[stream, batch, attempt, target, " ".join(words), now()]])
 
     def stamp(file, pattern):

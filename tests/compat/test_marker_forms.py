@@ -92,10 +92,11 @@ def test_an_alert_without_an_answer_still_stops_the_stream(spark, server, restor
     [
         ("unmarked", "skip", [0, 1]),
         ("unmarked", "send", [0, 1, 1]),
-        ("rewound", "send", [0, 1, 1, 2]),
+        ("rewound", "send", [0, 1, 2]),
     ],
 )
 def test_the_answer_to_an_old_alert_is_followed(spark, server, restore, kind, answer, batches):
+    """The rewound micro-batch equals its marker, so it no longer needs an answer."""
     directory = restore(kind)
     (alert,) = directory.glob("checkpoint/questdb-sf/outcome-unknown-*.txt")
     if answer == "skip":

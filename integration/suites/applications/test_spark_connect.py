@@ -167,6 +167,17 @@ def foreach_batch(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> 
     assert server.count("each") == 50
 
 
+def repeated_batch(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> None:
+    options = {"addr": gateway.addr, "table": "repeated", "timestamp": "ts"}
+    stream = feed(work / "source", 1).stream(spark).writeStream.trigger(availableNow=True)
+    stream.foreachBatch(lambda b, _: b.write.format("questdb-sf").mode("append").save(**options))
+    for _ in range(2):
+        stream.start(checkpointLocation=str(work / "checkpoint")).awaitTermination()
+        (work / "checkpoint/commits/0").unlink()
+        (work / "checkpoint/commits/.0.crc").unlink(missing_ok=True)
+    server.assert_count("repeated", 50)
+
+
 def two_clients(spark: Any, server: QuestDb, gateway: Gateway, work: Path) -> None:
     def write(client: Any, value: int) -> None:
         frame = client.range(5).selectExpr(f"id + {value} AS v", "timestamp_seconds(id) ts")
@@ -213,6 +224,7 @@ def main(work: Path, port: int) -> None:
             store_stream,
             batch_writes,
             foreach_batch,
+            repeated_batch,
             two_clients,
             statements,
         ):

@@ -34,6 +34,7 @@ def stored(server, table):
 @pytest.mark.parametrize("way", ["sink", "foreachBatch"])
 def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_path, way):
     feed = Feed(tmp_path / "in", "second LONG, v LONG")
+    slots = {"sf_dir": str(tmp_path / "sf"), "commit_on": "ack", "sender_id": "pasted"}
 
     def run():
         feed.add({"second": second, "v": value} for second, value in ROWS)
@@ -41,7 +42,7 @@ def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_pa
         if way == "sink":
             writer = writer.format("questdb-sf").options(**options)
         else:
-            writer = writer.foreachBatch(lambda batch, _: append(batch, **options))
+            writer = writer.foreachBatch(lambda batch, _: append(batch, **options, **slots))
         finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "ck")))
 
     run()
@@ -59,6 +60,47 @@ def test_a_version_makes_an_append_idempotent(spark, server, table, options):
     with pytest.raises(Exception, match=r"CONFIG_CONFLICT.*txnVersion=7"):
         append(frame.limit(1), txnAppId=table, txnVersion=7, **options)
     assert stored(server, table) == Counter(2 * ROWS)
+
+
+@pytest.mark.oldest_spark
+@pytest.mark.parametrize("source", ["options", "session"])
+def test_a_version_covers_the_save_that_creates_its_table(spark, server, table, source):
+    session = spark.newSession()
+    catalog = define_catalog(session, table, server.addr)
+    options = {"txnAppId": table, "txnVersion": "1"}
+    for key in list(options) if source == "session" else ():
+        session.conf.set(f"spark.databricks.delta.write.{key}", options.pop(key))
+    columns = ("timestamp_seconds(id) ts", "id v", "uuid() tag", "current_timestamp() loaded")
+    for _ in range(2):
+        rows = session.range(0, 3, 1, 1).selectExpr(*columns).write.options(**options)
+        rows.saveAsTable(f"{catalog}.{table}", mode="append", timestamp="ts")
+    server.assert_count(table, 3)
+
+
+def test_an_upsert_ignores_the_sessions_version_and_an_update_rejects_it(spark, server, table):
+    session = spark.newSession()
+    catalog = define_catalog(session, table, server.addr)
+    session.conf.set("spark.databricks.delta.write.txnAppId", table)
+    session.conf.set("spark.databricks.delta.write.txnVersion", "1")
+    for value in (1, 2):
+        row = session.sql(f"SELECT timestamp_seconds(1) ts, 1 k, {value}L v")
+        append(row, addr=server.addr, table=table, timestamp="ts", dedup_keys="k")
+    with pytest.raises(Exception, match=r"unset spark.databricks.delta.write.txnVersion"):
+        session.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
+    assert stored(server, table) == {(1, 2): 1}
+
+
+def test_a_generated_checkpoint_is_rejected(spark, server, table, options, tmp_path):
+    session = spark.newSession()
+    session.conf.set("spark.sql.streaming.checkpointLocation", str(tmp_path / "ck"))
+    feed = Feed(tmp_path / "in", "second LONG, v LONG")
+    feed.add([{"second": 1, "v": 1}])
+    writer = feed.stream(session).selectExpr(*COLUMNS).writeStream.format("questdb-sf")
+    writer.options(**options).trigger(availableNow=True)
+    with pytest.raises(Exception, match="no queryName"):
+        finish(writer.start())
+    finish(writer.start(checkpointLocation=str(tmp_path / "own")))
+    assert stored(server, table) == {(1, 1): 1}
 
 
 def test_a_large_append_is_all_or_nothing(spark, server, table, options):

@@ -178,5 +178,5 @@ def test_a_stream_into_a_table_without_keys_is_told_to_use_row_ids(job, spark_lo
     assert "[NO_DEDUP_KEYS]" not in spark_log()
     job.add(ROWS)
     job.add(ROWS)
-    await_visible(job.run(exactly_once=None, linger_millis="1000"))
+    await_visible(job.run(exactly_once=None, linger_millis="1000", atomic="off"))
     assert len(re.findall(r"\[NO_DEDUP_KEYS\].*exactly_once=on", spark_log())) == 1

@@ -317,7 +317,8 @@ class OptionFields:
 
     txn_version: str | None = None
     """Whole number that identifies an append of that job. An append with the same txn_app_id,
-    version, table and rows is skipped for 90 days. Also spelled txnVersion. Batch writes only.
+    version, table and rows is skipped for 90 days. Requires a table without deduplication keys.
+    Also spelled txnVersion. Batch writes only.
     """
 
     atomic_max_bytes: int | str | None = None
@@ -445,7 +446,7 @@ class OptionFields:
     linger_millis: int | None = None
     """How long a task buffers a row before it sends a partly filled frame. Each frame is a
     transaction. Default: 100 in Real-Time Mode. Otherwise, rows are buffered until the frame is
-    full or the task ends.
+    full or the task ends. A table without deduplication keys requires atomic=off.
     """
 
     on_schema_error: _Policy | None = None

@@ -113,7 +113,8 @@ public enum ErrorCode {
       "Set `request_durable_ack` to a tier that the servers support, or use `commit_on=ack`."),
   ATOMIC_UNAVAILABLE(
       "A write to a table without deduplication keys cannot be exactly once, because the user may"
-          + " not use the marker tables, or the driver cannot reach QuestDB. No row was stored.",
+          + " not use the marker tables, the driver cannot reach QuestDB, or a write with"
+          + " replicated acknowledgements is too large. No row was stored.",
       "Grant the permissions that the message names, or give the table deduplication keys. To"
           + " accept duplicates after a retry, set `atomic=off`."),
   OUTAGE_BUDGET_EXHAUSTED(

@@ -464,6 +464,11 @@ public final class WalMetadata {
     return Sql.call("wal_transactions", table);
   }
 
+  /** The query for the last transaction that is on the disk, from QuestDB 10.2 on; or -1. */
+  public static String lastDurableSql(String table) {
+    return "SELECT localDurableSeqTxn FROM wal_tables() WHERE name = " + literal(table);
+  }
+
   /** The query for the time of the last transaction, in microseconds; 0 if there is none. */
   public static String lastCommitMicros(String table) {
     return "SELECT coalesce(max(cast(timestamp AS long)), 0L) FROM " + transactionsByName(table);
@@ -509,10 +514,5 @@ public final class WalMetadata {
   /** The query for the number of the first transaction that a WAL still has. */
   public static String firstLoggedSql(String table) {
     return "SELECT sequencerTxn FROM " + transactionsByName(table) + " LIMIT 1";
-  }
-
-  /** The query for the commit time of a writer's last transaction, in microseconds, or 0. */
-  public static String lastWriteMicrosSql(String table) {
-    return "SELECT coalesce(max(cast(timestamp AS long)), 0L) FROM " + writesAfter(table, 0);
   }
 }

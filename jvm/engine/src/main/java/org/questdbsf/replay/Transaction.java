@@ -28,8 +28,9 @@ public final class Transaction {
    * @param number counts the turns from 1
    * @param last null if no earlier connection can have committed
    * @param refusals how often a server has rejected one of the producer's own messages
+   * @param hasSent whether the connection has sent its frames, and asks whether to commit them
    */
-  public record Turn(int number, Endpoint host, Commit last, int refusals) {}
+  public record Turn(int number, Endpoint host, Commit last, int refusals, boolean hasSent) {}
 
   /**
    * What a connection sends.
@@ -37,8 +38,20 @@ public final class Transaction {
    * @param leftOut the tables whose frames are stored already, in lower case
    * @param opening the messages before the frames
    * @param closing the message that commits
+   * @param asksAgain whether the connection offers a second turn, just before that message
    */
-  public record Verdict(Set<String> leftOut, List<byte[]> opening, byte[] closing) {}
+  public record Verdict(
+      Set<String> leftOut, List<byte[]> opening, byte[] closing, boolean asksAgain) {
+    /** For a second turn: the connection commits. */
+    public static final Verdict COMMIT = new Verdict(Set.of(), List.of(), new byte[0]);
+
+    /** For a second turn: the connection ends, and the server rolls its frames back. */
+    public static final Verdict ROLL_BACK = new Verdict(Set.of(), List.of(), null);
+
+    public Verdict(Set<String> leftOut, List<byte[]> opening, byte[] closing) {
+      this(leftOut, opening, closing, /* asksAgain= */ false);
+    }
+  }
 
   private final long first;
   private final long last;
@@ -98,9 +111,9 @@ public final class Transaction {
     wakeLoop.run();
   }
 
-  /** For the loop: begins the turn of a connection. */
-  public synchronized void offer(Endpoint host) {
-    open = new Turn(++turns, host, commit, refusals);
+  /** For the loop: begins a turn of a connection. */
+  public synchronized void offer(Endpoint host, boolean hasSent) {
+    open = new Turn(++turns, host, commit, refusals, hasSent);
     verdict = null;
   }
 

@@ -14,12 +14,8 @@ public interface Alerts {
 
   Choice choice(String name);
 
-  /**
-   * Writes the alert, and returns the error that stops the stream.
-   *
-   * @param maySkip whether the user may declare that the rows are stored
-   */
-  SfException raise(String name, String problem, boolean maySkip);
+  /** Writes the alert, and returns the error that stops the stream. */
+  SfException raise(String name, String problem);
 
   /** Forgets an alert whose write has ended. */
   void clear(String name);

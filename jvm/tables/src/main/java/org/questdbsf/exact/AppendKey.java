@@ -7,10 +7,19 @@ package org.questdbsf.exact;
  * @param batch the micro-batch, or the {@code txnVersion}
  * @param writer a hash of the {@code sender_id}; 0 without one
  * @param input a hash of the micro-batch's offsets; 0 if they are unknown
+ * @param planned when Spark has planned the micro-batch, in epoch millis; 0 if that is unknown
+ * @param unversioned the key that the write would have without its {@code txnVersion}, or null
  */
-public record AppendKey(Kind kind, String stream, long batch, long writer, long input) {
+public record AppendKey(
+    Kind kind,
+    String stream,
+    long batch,
+    long writer,
+    long input,
+    long planned,
+    AppendKey unversioned) {
   /** A batch append, which no later attempt can recognize. */
-  public static final AppendKey PLAIN = new AppendKey(Kind.PLAIN, null, 0, 0, 0);
+  public static final AppendKey PLAIN = new AppendKey(Kind.PLAIN, null, 0, 0, 0, 0, null);
 
   /** Who makes the write. */
   public enum Kind {
@@ -23,8 +32,8 @@ public record AppendKey(Kind kind, String stream, long batch, long writer, long 
   }
 
   /** The prefix keeps an application from using the id of a query. */
-  public static AppendKey ofVersion(String application, long version) {
-    return new AppendKey(Kind.VERSION, "app:" + application, version, 0, 0);
+  public AppendKey withVersion(String application, long version) {
+    return new AppendKey(Kind.VERSION, "app:" + application, version, 0, 0, 0, this);
   }
 
   /** Names the write at the start of a sentence. */

@@ -1,6 +1,5 @@
 package org.questdbsf.exact;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -18,25 +17,14 @@ public final class BatchHistory {
   /** Whether an earlier attempt may have stored rows without a marker. */
   final boolean mayBeUnmarked;
 
-  /** For a write with a {@code txnVersion} in {@code foreachBatch}; otherwise null. */
-  BatchHistory enclosing;
-
-  /** The key that such a write would have without its {@code txnVersion}. */
-  AppendKey enclosingKey;
-
   /** The attempts of this run, apart from those that have ended in doubt. */
   final Set<Long> ownAttempts = ConcurrentHashMap.newKeySet();
 
   /** Each marker stands for one write, so it is used once. */
   final Set<Marker.Id> used = new HashSet<>();
 
-  final List<Part> sent = new ArrayList<>();
-
-  /** The tables that each {@code sender_id} has written to. */
-  final Set<List<Object>> writers = new HashSet<>();
-
-  /** Those of them whose write was skipped because of its {@code sender_id} alone. */
-  final Map<List<Object>, Part> skippedByName = new HashMap<>();
+  /** Those of them that have served a write with other values. */
+  final Map<Marker, Part> usedLoosely = new HashMap<>();
 
   /** The alerts whose answers a write has followed. */
   final Set<String> answeredAlerts = ConcurrentHashMap.newKeySet();
@@ -44,12 +32,29 @@ public final class BatchHistory {
   /** The tables that get rows again which were stored, and have since been removed. */
   final Set<String> restoredTables = ConcurrentHashMap.newKeySet();
 
-  volatile boolean isCheckpointChecked;
-  volatile boolean mayBeRepeated;
+  /** The highest micro-batch that may have markers of another run; negative if none has. */
+  volatile long highestStored;
 
-  /** Whether no write has compared the checkpoint with the markers yet, although it should. */
-  public boolean awaitsCheck() {
-    return mayBeRepeated && !isCheckpointChecked;
+  /**
+   * Begins a history.
+   *
+   * @param before that of the run's previous micro-batch; null for its first
+   */
+  public BatchHistory(BatchHistory before, boolean mayBeUnmarked, Alerts alerts) {
+    this.highestStored = before == null ? Long.MAX_VALUE : before.highestStored;
+    this.mayBeUnmarked = mayBeUnmarked;
+    this.alerts = alerts;
+  }
+
+  /** The history of a write outside a stream. */
+  public BatchHistory() {
+    this(null, /* mayBeUnmarked= */ false, null);
+  }
+
+  /** Whether another run, or an attempt in doubt, may have stored a write. */
+  boolean mayHave(AppendKey key) {
+    return key.kind() == AppendKey.Kind.VERSION
+        || key.stream() != null && key.batch() <= highestStored;
   }
 
   /**
@@ -66,31 +71,5 @@ public final class BatchHistory {
     List<String> taken = restoredTables.stream().sorted().toList();
     taken.forEach(restoredTables::remove);
     return taken;
-  }
-
-  /** The history of a write with a {@code txnVersion}, which any other process may have made. */
-  public BatchHistory ofVersion(AppendKey withoutVersion) {
-    var history = new BatchHistory(/* mayBeRepeated= */ true, /* mayBeUnmarked= */ false, alerts);
-    if (withoutVersion.stream() != null) {
-      history.enclosing = this;
-      history.enclosingKey = withoutVersion;
-    }
-    return history;
-  }
-
-  /** Whether a marker is of an earlier run, and stands for no write of this one. */
-  synchronized boolean isUnclaimed(Marker marker) {
-    return !ownAttempts.contains(marker.attempt()) && !used.contains(marker.id());
-  }
-
-  /**
-   * Begins a history.
-   *
-   * @param mayBeRepeated whether another run may have written this batch
-   */
-  public BatchHistory(boolean mayBeRepeated, boolean mayBeUnmarked, Alerts alerts) {
-    this.mayBeRepeated = mayBeRepeated;
-    this.mayBeUnmarked = mayBeUnmarked;
-    this.alerts = alerts;
   }
 }

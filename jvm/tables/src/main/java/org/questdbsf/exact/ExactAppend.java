@@ -1,19 +1,21 @@
 package org.questdbsf.exact;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.questdbsf.audit.StatementCount;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.Marker.State;
-import org.questdbsf.exact.StagedRows.Presence;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
@@ -23,7 +25,6 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
@@ -42,6 +43,12 @@ public final class ExactAppend {
   /** How long an interrupted write waits for the answer to its commit. */
   private static final long GRACE_MILLIS = 5_000;
 
+  /** After so many error responses, the rows of a marker are no longer looked for. */
+  private static final int MOST_FAILURES = 3;
+
+  /** Two runs that have met each other pause for different times, up to this one. */
+  private static final long BACK_OFF_MILLIS = 500;
+
   private final SqlOverHttp sql;
   private final ConnectSettings settings;
   private final long timeoutMillis;
@@ -49,6 +56,7 @@ public final class ExactAppend {
   private final BatchHistory history;
   private final HeldRows rows;
   private final Clock clock;
+  private final Durability durability;
 
   private final Set<Part> pending;
 
@@ -56,8 +64,10 @@ public final class ExactAppend {
   private boolean isStaged;
   private boolean hasLookedBack;
   private int refusals;
-  private Set<Part> skipped = Set.of(); // an earlier write has stored them
-  private String commitsTable;
+  private int failures;
+  private long skippedRows; // an earlier write has stored them
+  private final Set<Long> settled = new HashSet<>(); // the attempts of other runs
+  private MarkerTables markers; // of the last turn
 
   /** The markers of the last verdict. They are in doubt once its commit is sent. */
   private List<Marker> intents = List.of();
@@ -79,7 +89,9 @@ public final class ExactAppend {
       long timeoutMillis,
       AppendKey key,
       BatchHistory history,
-      HeldRows rows) {
+      HeldRows rows,
+      Durability durability) {
+    this.durability = durability;
     this.sql = sql;
     this.settings = settings;
     this.timeoutMillis = timeoutMillis;
@@ -111,13 +123,21 @@ public final class ExactAppend {
     } catch (SfException | InterruptedException e) {
       endEarly(e);
     }
-    synchronized (history) {
-      history.sent.addAll(rows.parts().stream().filter(part -> !skipped.contains(part)).toList());
-    }
     if (key.kind() == AppendKey.Kind.SINK) {
       history.forgetAnswers();
     }
-    return skipped.stream().mapToLong(Part::rows).sum();
+    dropLeftovers();
+    return skippedRows;
+  }
+
+  private void dropLeftovers() {
+    try {
+      if (!Thread.currentThread().isInterrupted()) {
+        markers.dropLeftovers();
+      }
+    } catch (InterruptedException e) { // the rows are stored, so the write must not fail
+      Thread.currentThread().interrupt();
+    }
   }
 
   private void takeTurns() throws InterruptedException {
@@ -134,7 +154,7 @@ public final class ExactAppend {
         continue;
       }
       try {
-        transaction.answer(turn, decide(turn));
+        transaction.answer(turn, turn.hasSent() ? commitIfAlone(turn) : decide(turn));
         failing = null;
         if (pending.isEmpty()) {
           awaitQuietly(SLOW_MILLIS); // only so that the sender can be used again
@@ -142,6 +162,7 @@ public final class ExactAppend {
         }
       } catch (SqlFailure e) {
         failing = failing != null ? failing : Wait.every(clock, POLL_MILLIS).atMost(timeoutMillis);
+        failures += e.httpStatus() == 0 ? 0 : 1;
         requireHope(e, failing);
         rows.waiting(e);
         failing.pause();
@@ -188,22 +209,18 @@ public final class ExactAppend {
   private Transaction.Verdict decide(Transaction.Turn turn)
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, turn.host(), timeoutMillis);
-    MarkerTables markers = new MarkerTables(db);
+    markers = new MarkerTables(db);
     if (turn.refusals() > refusals) {
       markers.prepare();
       refusals = turn.refusals();
     }
-    commitsTable = markers.commits();
     if (commitInDoubt() == null && transaction.last() > transaction.first()) {
       new SplitTransaction(db, key).rejectIfSplit(intents, verdictAt);
     }
     Outcomes outcomes = new Outcomes(db, markers, key);
-    var repeats = new Repeats(markers, outcomes, key, history, part -> compare(db, part));
-    if (!hasLookedBack && history.mayBeRepeated) {
-      skipped = repeats.storedEarlier(List.copyOf(pending));
-      pending.removeAll(skipped);
-    }
-    hasLookedBack = true;
+    var stored = new StoredRows(db, markers, rows, history, failures >= MOST_FAILURES);
+    var repeats = new Repeats(markers, stored, key, history);
+    lookBack(db, outcomes, repeats);
     if (turn.last() != null && turn.last().number() > settledCommits) {
       settleCommit(turn, outcomes, repeats);
     }
@@ -212,13 +229,19 @@ public final class ExactAppend {
     while (isStaged && !pending.isEmpty()) {
       rows.waiting(null);
       if (insertInDoubt.isEmpty()) {
-        insert(db, markers, pending.iterator().next());
+        insert(db, outcomes, pending.iterator().next());
+        lookBack(db, outcomes, repeats);
       } else {
         settle(outcomes.ofAttempt(insertInDoubt, /* mayBeOnItsWay= */ true), repeats, db);
         insertInDoubt.clear();
       }
     }
-    intents = intents(markers, List.copyOf(pending));
+    // The server gives rows without a timestamp its time when they arrive.
+    boolean isTimed = pending.stream().noneMatch(part -> part.times().isEmpty());
+    intents =
+        intents(
+            List.copyOf(pending),
+            isTimed ? TimeSpan.NONE : new TimeSpan(db.nowMicros(), Long.MAX_VALUE));
     verdictAt = clock.nanoTime();
     Set<String> leftOut =
         rows.parts().stream()
@@ -228,14 +251,65 @@ public final class ExactAppend {
     return markers.enclose(key, intents, leftOut);
   }
 
-  /** Each attempt has its own number, so that the markers of one cannot stand for another. */
-  private List<Marker> intents(MarkerTables markers, List<Part> parts)
+  /** Leaves out the parts that another run has stored. */
+  private void lookBack(StagingSql db, Outcomes outcomes, Repeats repeats)
+      throws SqlFailure, InterruptedException {
+    if (!hasLookedBack && history.mayHave(key)) {
+      Set<Part> skipped;
+      synchronized (history) {
+        List<Marker> earlier = outcomes.ofBatch(history.ownAttempts);
+        skipped = repeats.storedEarlier(earlier, List.copyOf(pending));
+        earlier.forEach(marker -> settled.add(marker.attempt()));
+      }
+      pending.removeAll(skipped);
+      skippedRows += skipped.stream().mapToLong(Part::rows).sum();
+      for (Part part : skipped) {
+        durability.await(db, part.table(), rows);
+      }
+    }
+    hasLookedBack = true;
+  }
+
+  private Transaction.Verdict commitIfAlone(Transaction.Turn turn)
+      throws SqlFailure, InterruptedException {
+    var outcomes = new Outcomes(new StagingSql(sql, turn.host(), timeoutMillis), markers, key);
+    return isAlone(outcomes, intents) ? Transaction.Verdict.COMMIT : Transaction.Verdict.ROLL_BACK;
+  }
+
+  /** Gives the attempt up if another run of its version has begun since the look back. */
+  private boolean isAlone(Outcomes outcomes, List<Marker> attempt)
+      throws SqlFailure, InterruptedException {
+    settled.addAll(history.ownAttempts);
+    if (key.kind() != AppendKey.Kind.VERSION
+        || hasLookedBack && outcomes.isAlone(attempt, settled)) {
+      return true;
+    }
+    hasLookedBack = false; // first, so that a voided attempt never commits
+    for (Marker marker : attempt) {
+      markers.record(key, marker.as(State.VOID));
+    }
+    clock.sleep(ThreadLocalRandom.current().nextLong(BACK_OFF_MILLIS));
+    return false;
+  }
+
+  /**
+   * Each attempt has its own number, so that the markers of one cannot stand for another.
+   *
+   * @param ofServer the times of the rows that have none of their own
+   */
+  private List<Marker> intents(List<Part> parts, TimeSpan ofServer)
       throws SqlFailure, InterruptedException {
     Map<String, StatementCount> counts = markers.counts(parts.stream().map(Part::table).toList());
     long attempt = UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
     history.ownAttempts.add(attempt);
     return parts.stream()
-        .map(part -> Marker.intent(key, attempt, part, counts.get(part.table())))
+        .map(part ->
+            Marker.intent(
+                key,
+                attempt,
+                part,
+                part.times().isEmpty() ? ofServer : part.times(),
+                counts.get(part.table())))
         .toList();
   }
 
@@ -266,37 +340,26 @@ public final class ExactAppend {
 
   private void noteStored(StagingSql db, Part part) throws SqlFailure, InterruptedException {
     TableDescription table = db.require(part.table());
+    durability.await(db, part.table(), rows);
     rows.stored(db.host(), table, db.transactionCount(table.name()));
     pending.remove(part);
   }
 
-  private Presence compare(StagingSql db, Part part) throws SqlFailure, InterruptedException {
-    TableDescription found = db.find(part.table()).orElse(null);
-    if (found != null && !Outcomes.awaitLogged(db, found.name())) {
-      return Presence.UNKNOWN;
-    }
-    if (found == null || db.counts().countVisibleNow(found, TimeRanges.all()) == 0) {
-      return Presence.EMPTY_TABLE;
-    }
-    StagedRows staged = rows.stage(part);
-    TableDescription staging =
-        staged.find(db).orElseThrow(() -> staged.lost("it was dropped or suspended"));
-    return staged
-        .verified(db, staging)
-        .presenceIn(db, staging, db.require(part.table()), part.times().isEmpty());
-  }
-
-  private void insert(StagingSql db, MarkerTables markers, Part part)
+  private void insert(StagingSql db, Outcomes outcomes, Part part)
       throws SqlFailure, InterruptedException {
+    durability.requireForInsert(part.table());
     StagedRows staged = rows.stage(part);
-    TableDescription staging =
-        staged.find(db).orElseThrow(() -> staged.lost("it was dropped or suspended"));
+    TableDescription staging = staged.require(db);
     StagedRows checked = staged.verified(db, staging);
     rows.checkTable(part);
     StagedInsert insert = StagedInsert.plan(db, checked, staging, part.table());
     markers.forgetCount(part.table()); // the witnesses need a count from just before the statement
-    Marker marker = intents(markers, List.of(part)).get(0).staged(insert);
+    TimeSpan ofServer = part.times().isEmpty() ? StagedRows.timesIn(db, staging) : TimeSpan.NONE;
+    Marker marker = intents(List.of(part), ofServer).get(0).staged(insert);
     markers.record(key, marker);
+    if (!isAlone(outcomes, List.of(marker))) {
+      return;
+    }
     try {
       insert.send(db, settings, staging, part.table());
     } catch (SqlOnce.SentFailure e) {
@@ -327,7 +390,8 @@ public final class ExactAppend {
       rows.discard();
     }
     boolean isLastInsertAnswered =
-        pending.size() == 1
+        durability == Durability.NONE
+            && pending.size() == 1
             && insertInDoubt.stream().anyMatch(one -> one.state() == State.COMMITTED);
     if (isAcknowledged() || isLastInsertAnswered) {
       if (isInterrupt) {
@@ -338,7 +402,9 @@ public final class ExactAppend {
     Transaction.Commit commit = commitInDoubt();
     List<Marker> inDoubt = commit != null ? intents : insertInDoubt;
     inDoubt.forEach(marker -> history.ownAttempts.remove(marker.attempt()));
-    history.mayBeRepeated |= !inDoubt.isEmpty();
+    if (!inDoubt.isEmpty()) {
+      history.highestStored = Long.MAX_VALUE;
+    }
     SfException known = isInterrupt ? null : (SfException) error;
     // A server that has rejected the commit, or has lost the table, has said all there is to say.
     boolean isExplained =
@@ -382,7 +448,7 @@ public final class ExactAppend {
           case PLAIN ->
               hasMarker
                   ? "They are stored if this query returns a row: SELECT * FROM %s WHERE attempt = %s. Otherwise run the write again."
-                      .formatted(commitsTable, intents.get(0).attempt())
+                      .formatted(markers.commits(), intents.get(0).attempt())
                   : "Check whether the table has them before you run the write again.";
         };
     return new SfException(

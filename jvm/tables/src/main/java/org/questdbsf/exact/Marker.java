@@ -1,10 +1,12 @@
 package org.questdbsf.exact;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.questdbsf.audit.StatementCount;
+import org.questdbsf.metadata.TimeSpan;
 
 /**
  * A row of the {@link MarkerTables}: one step of an attempt to store a {@link Part}. The text of
@@ -13,7 +15,7 @@ import org.questdbsf.audit.StatementCount;
  * @param attempt a random number
  * @param count of the table, from before the attempt
  * @param insert describes the {@link StagedInsert} in the state STAGED; otherwise empty
- * @param micros the server's time; 0 unless the marker was read from a table
+ * @param micros the server's time; 0 for an intent that was not read from a table
  */
 record Marker(
     State state,
@@ -24,6 +26,7 @@ record Marker(
     long rows,
     long hash,
     StatementCount count,
+    Outline outline,
     String insert,
     long micros) {
   private static final int NUMBERS = 7;
@@ -49,7 +52,53 @@ record Marker(
   /** The markers of one attempt for one table share this. */
   record Id(long attempt, String table) {}
 
-  static Marker intent(AppendKey key, long attempt, Part part, StatementCount count) {
+  /**
+   * What lets a later attempt find the rows, although some of its values differ.
+   *
+   * @param planned as in {@link AppendKey}
+   * @param times of the rows; without an end while the server sets them
+   * @param stable the hash of the values that do not vary; 0 if there are none
+   * @param columns a short hash of each of the first columns
+   */
+  record Outline(long planned, TimeSpan times, long stable, List<String> columns) {
+    /** Of a marker of 0.12.0. */
+    static final Outline NONE = new Outline(0, TimeSpan.NONE, 0, List.of());
+
+    private static final int COLUMNS = 32;
+
+    static Outline of(AppendKey key, Part part, TimeSpan times) {
+      List<String> columns =
+          part.hash().columns().values().stream().limit(COLUMNS).map(Outline::brief).toList();
+      return new Outline(key.planned(), times, part.hash().stable(), columns);
+    }
+
+    private static String brief(long hash) {
+      return Long.toString(hash >>> 42, Character.MAX_RADIX);
+    }
+
+    private static Outline parse(String text) {
+      String[] fields = text.split("/", -1);
+      return new Outline(
+          number(fields[2]),
+          new TimeSpan(Long.parseLong(fields[0]), Long.parseLong(fields[1])),
+          number(fields[3]),
+          List.of(fields[4].split(",")));
+    }
+
+    /** The times are decimal, so that SQL can compare them. */
+    private String text() {
+      return "%s/%s/%s/%s/%s"
+          .formatted(
+              times.oldestMicros(),
+              times.newestMicros(),
+              word(planned),
+              word(stable),
+              String.join(",", columns));
+    }
+  }
+
+  static Marker intent(
+      AppendKey key, long attempt, Part part, TimeSpan times, StatementCount count) {
     return new Marker(
         State.INTENT,
         attempt,
@@ -57,24 +106,19 @@ record Marker(
         key.writer(),
         key.input(),
         part.rows(),
-        part.hash(),
+        part.hash().all(),
         count,
+        Outline.of(key, part, times),
         "",
         0);
   }
 
   static Marker parse(long attempt, String table, String detail, long micros) {
-    String[] words = detail.split(" ", NUMBERS + 2);
-    long[] n =
-        Stream.of(words)
-            .skip(1)
-            .limit(NUMBERS)
-            .mapToLong(word -> Long.parseLong(word, Character.MAX_RADIX))
-            .toArray();
-    State state = State.valueOf(words[0].toUpperCase(Locale.ROOT));
-    String insert = words.length > NUMBERS + 1 ? words[NUMBERS + 1] : "";
+    String[] halves = detail.split(" /", 2);
+    String[] words = halves[0].split(" ", NUMBERS + 2);
+    long[] n = Stream.of(words).skip(1).limit(NUMBERS).mapToLong(Marker::number).toArray();
     return new Marker(
-        state,
+        State.valueOf(words[0].toUpperCase(Locale.ROOT)),
         attempt,
         table,
         n[0],
@@ -82,17 +126,27 @@ record Marker(
         n[2],
         n[3],
         new StatementCount(n[4], n[5], n[6]),
-        insert,
+        halves.length > 1 ? Outline.parse(halves[1]) : Outline.NONE,
+        words.length > NUMBERS + 1 ? words[NUMBERS + 1] : "",
         micros);
+  }
+
+  private static long number(String word) {
+    return Long.parseLong(word, Character.MAX_RADIX);
+  }
+
+  private static String word(long number) {
+    return Long.toString(number, Character.MAX_RADIX);
   }
 
   String detail() {
     String numbers =
         LongStream.of(
                 writer, input, rows, hash, count.tableId(), count.logged(), count.statements())
-            .mapToObj(number -> Long.toString(number, Character.MAX_RADIX))
+            .mapToObj(Marker::word)
             .collect(Collectors.joining(" "));
-    return state.word() + " " + numbers + (insert.isEmpty() ? "" : " " + insert);
+    return "%s %s%s /%s"
+        .formatted(state.word(), numbers, insert.isEmpty() ? "" : " " + insert, outline.text());
   }
 
   Id id() {
@@ -100,15 +154,38 @@ record Marker(
   }
 
   Marker as(State next) {
-    return new Marker(next, attempt, table, writer, input, rows, hash, count, "", micros);
+    return new Marker(next, attempt, table, writer, input, rows, hash, count, outline, "", micros);
   }
 
   Marker staged(StagedInsert planned) {
     return new Marker(
-        State.STAGED, attempt, table, writer, input, rows, hash, count, planned.text(), micros);
+        State.STAGED,
+        attempt,
+        table,
+        writer,
+        input,
+        rows,
+        hash,
+        count,
+        outline,
+        planned.text(),
+        planned.micros());
   }
 
   boolean hasRowsOf(Part part) {
-    return rows == part.rows() && hash == part.hash();
+    return rows == part.rows() && hash == part.hash().all();
+  }
+
+  /** Whether it has the rows of a part, apart from the values that are expected to vary. */
+  boolean hasStableValuesOf(Part part) {
+    return rows == part.rows() && outline.stable != 0 && outline.stable == part.hash().stable();
+  }
+
+  /** Whether it is known to have the values of a column, whose name is as in a frame's hash. */
+  boolean hasColumnOf(Part part, String column) {
+    Long values = part.hash().columns().get(column);
+    return values == null
+        ? hash == 0 // a plain append hashes nothing, and only asks for its own marker
+        : hasRowsOf(part) || rows == part.rows() && outline.columns.contains(Outline.brief(values));
   }
 }

@@ -4,6 +4,7 @@ import static org.questdbsf.metadata.Sql.literal;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -11,17 +12,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.concurrent.atomic.AtomicReference;
 import org.questdbsf.audit.StatementCount;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.Marker.State;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -34,10 +33,10 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.replay.Transaction;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
@@ -48,9 +47,6 @@ import org.slf4j.Logger;
  * begun} <i>fences</i> all commits that are on their way, for as long as the renamed table exists.
  */
 public final class MarkerTables {
-  /** How long the evidence of an unfinished attempt is kept. */
-  public static final Duration DOUBT_RETENTION = Duration.ofDays(1);
-
   /** The default of the server's {@code qwp.max.uncommitted.rows}. */
   public static final long USUAL_ROW_LIMIT = 1_000_000;
 
@@ -63,11 +59,12 @@ public final class MarkerTables {
   private static final int MAX_COUNTS = 10_000;
   private static final long AHEAD_MILLIS = 2_000;
   private static final long FENCE_MILLIS = 30_000;
-  private static final StatementCount UNKNOWN_COUNT = new StatementCount(-1, 0, 0);
+  private static final int MOST_OVERLAPPING = 1_000;
 
-  /** The names of temporary tables, with the second of their creation. */
-  private static final Pattern TEMPORARY =
-      Pattern.compile(PREFIX + "(?:fenced|append)_(\\d{1,18})_.*");
+  /** In the place of a table's name: the stream's later micro-batches so far are void. */
+  private static final String ALL_TABLES = "*";
+
+  static final StatementCount UNKNOWN_COUNT = new StatementCount(-1, 0, 0);
 
   private record Prepared(String suffix, long rowLimit, long at) {}
 
@@ -76,6 +73,7 @@ public final class MarkerTables {
   /** What a process remembers for one host and login. */
   private static final class Known {
     final Map<String, Counted> counts = Collections.synchronizedMap(new LruMap<>(MAX_COUNTS));
+    final AtomicReference<Set<String>> listed = new AtomicReference<>(Set.of());
     volatile Prepared prepared;
 
     static Known of(SqlOverHttp sql, Endpoint host) {
@@ -105,8 +103,9 @@ public final class MarkerTables {
   private final StagingSql db;
   private final Known known;
   private Prepared prepared;
+  private List<List<Object>> voided; // the last row with ALL_TABLES, if any; null until it is read
 
-  /** Creates the tables if they may be missing, and drops outdated temporary tables. */
+  /** Creates the tables if they may be missing. */
   MarkerTables(StagingSql db) throws SqlFailure, InterruptedException {
     this.db = db;
     this.known = Known.of(db.sql(), db.host());
@@ -186,9 +185,7 @@ public final class MarkerTables {
         resume(status.table());
       }
     }
-    for (String table : hasTtl.keySet()) {
-      dropIfOutdated(db, table);
-    }
+    known.listed.set(hasTtl.keySet());
     known.prepared = prepared;
   }
 
@@ -253,34 +250,9 @@ public final class MarkerTables {
     }
   }
 
-  /** Drops the staging tables that killed writes have left, for a write that needs no markers. */
-  static void dropOutdatedStaging(StagingSql db) throws SqlFailure, InterruptedException {
-    for (String table : startingWith(db, PREFIX + "append_")) {
-      dropIfOutdated(db, table);
-    }
-  }
-
-  private static void dropIfOutdated(StagingSql db, String table)
-      throws SqlFailure, InterruptedException {
-    Matcher name = TEMPORARY.matcher(table);
-    long limit = DOUBT_RETENTION.toMillis();
-    if (name.matches() && db.nowMillis() / 1000 - Long.parseLong(name.group(1)) > limit / 1000) {
-      long now = db.nowMicros();
-      for (List<Object> row : runIfPossible(db, WalMetadata.lastWriteMicrosSql(table))) {
-        if (now - (Long) row.get(0) > 1000 * limit) {
-          runIfPossible(db, statement("DROP TABLE IF EXISTS %s", table));
-        }
-      }
-    }
-  }
-
-  /**
-   * A new name for a temporary table, which is dropped a day after its last write at the latest.
-   */
-  static String temporaryName(String kind, Clock clock) {
-    return "%s%s_%s_%016x"
-        .formatted(
-            PREFIX, kind, clock.epochMillis() / 1000, UUID.randomUUID().getLeastSignificantBits());
+  /** Drops the {@link Leftovers} that the last listing has shown. */
+  void dropLeftovers() throws InterruptedException {
+    Leftovers.drop(db.withoutRetries(), known.listed.getAndSet(Set.of()));
   }
 
   private String begun() {
@@ -296,10 +268,7 @@ public final class MarkerTables {
     return prepared.rowLimit;
   }
 
-  /**
-   * The counts of these tables at a recent moment. An older count only leads to a comparison of
-   * rows.
-   */
+  /** The counts of these tables at a recent moment. An older count only proves less. */
   Map<String, StatementCount> counts(List<String> tables) throws SqlFailure, InterruptedException {
     Map<String, StatementCount> counts = known.counts(db.sql(), db.host(), tables);
     tables.forEach(table -> counts.putIfAbsent(table, UNKNOWN_COUNT));
@@ -322,7 +291,10 @@ public final class MarkerTables {
       MessageHeader.defer(opening.get(opening.size() - 1), 0);
     }
     return new Transaction.Verdict(
-        leftOut, opening, message(commits(), key, intents, State.COMMITTED));
+        leftOut,
+        opening,
+        message(commits(), key, intents, State.COMMITTED),
+        /* asksAgain= */ key.kind() == AppendKey.Kind.VERSION && !intents.isEmpty());
   }
 
   /** Texts travel as VARCHAR, so that the message does not touch the connection's dictionary. */
@@ -369,9 +341,69 @@ public final class MarkerTables {
     }
   }
 
+  /** Voids all that a stream has stored after this micro-batch. */
+  void voidLaterBatches(AppendKey key) throws SqlFailure, InterruptedException {
+    Part all = new Part(ALL_TABLES, 0, FrameHash.NONE, TimeSpan.NONE);
+    record(key, Marker.intent(key, 0, all, all.times(), UNKNOWN_COUNT).as(State.VOID));
+  }
+
   /** The condition for the markers of a batch. */
-  static String ofBatch(AppendKey key) {
-    return "stream = %s AND batch_id = %s".formatted(literal(key.stream()), key.batch());
+  String ofBatch(AppendKey key) throws SqlFailure, InterruptedException {
+    return ofStream(key) + " AND batch_id = " + key.batch();
+  }
+
+  private String ofStream(AppendKey key) throws SqlFailure, InterruptedException {
+    String own = "stream = " + literal(key.stream());
+    String voids = "%s AND table_name = '%s' LIMIT -1".formatted(own, ALL_TABLES);
+    if (voided == null) {
+      voided =
+          key.kind() == AppendKey.Kind.VERSION
+              ? List.of()
+              : select("batch_id, timestamp::long", commits(), voids);
+    }
+    return voided.isEmpty()
+        ? own
+        : own + " AND (batch_id <= %s OR timestamp::long > %sL)".formatted(voided.get(0).toArray());
+  }
+
+  /** The highest micro-batch that a stream has committed; -1 if it has none. */
+  long highestBatch(AppendKey key) throws SqlFailure, InterruptedException {
+    String condition =
+        "%s AND batch_id >= %s AND starts_with(detail, '%s')"
+            .formatted(ofStream(key), key.batch(), State.COMMITTED.word());
+    return select("coalesce(max(batch_id), -1L)", commits(), condition).stream()
+        .mapToLong(row -> (Long) row.get(0))
+        .findAny()
+        .orElse(-1);
+  }
+
+  /** The latest committed writes, apart from a marker's own, that may have rows at some times. */
+  List<Marker> overlapping(Marker marker, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    String field = "cast(split_part(detail, '/', %s) AS long)";
+    String condition =
+        "table_name = %s AND attempt != %sL AND coalesce(%s, 0L) < %sL AND coalesce(%s, %sL) >= %sL LIMIT -%s"
+            .formatted(
+                literal(marker.table()),
+                marker.attempt(),
+                field.formatted(2),
+                micros(times.end()),
+                field.formatted(3),
+                Long.MAX_VALUE,
+                micros(times.start()),
+                MOST_OVERLAPPING);
+    return Outcomes.lastSteps(readCommits(condition), Set.of()).stream()
+        .filter(one -> one.state() != State.VOID)
+        .toList();
+  }
+
+  private static long micros(Instant time) {
+    return TimeUnit.MICROSECONDS.convert(Duration.between(Instant.EPOCH, time));
+  }
+
+  /** Whether {@code begun} has an attempt's intent, so that no fence has come since. */
+  boolean isUnfenced(Marker intent) throws SqlFailure, InterruptedException {
+    return !read(begun(), "attempt = " + intent.attempt()).isEmpty();
   }
 
   /** The markers in {@code commits} that meet a condition. */
@@ -412,16 +444,6 @@ public final class MarkerTables {
         .toList();
   }
 
-  /** The batch that a stream has committed most recently. */
-  OptionalLong latestBatch(String stream) throws SqlFailure, InterruptedException {
-    String condition =
-        "stream = %s AND starts_with(detail, '%s') LIMIT -1"
-            .formatted(literal(stream), State.COMMITTED.word());
-    return select("batch_id", commits(), condition).stream()
-        .mapToLong(row -> (Long) row.get(0))
-        .findAny();
-  }
-
   /** Sees all rows that were committed before the call, and none if the table is missing. */
   private List<List<Object>> select(String columns, String table, String condition)
       throws SqlFailure, InterruptedException {
@@ -447,7 +469,7 @@ public final class MarkerTables {
   /** Makes every commit that is on its way fail. Other writers may do so at the same time. */
   void fence() throws SqlFailure, InterruptedException {
     for (Wait wait = db.newWait().atMost(FENCE_MILLIS); ; wait.pause()) {
-      String renamed = temporaryName("fenced", db.clock()) + "_of" + prepared.suffix;
+      String renamed = Leftovers.newName("fenced", db.clock()) + "_of" + prepared.suffix;
       try {
         create(begun());
         db.rows(statement("RENAME TABLE %s TO %s", begun(), renamed));

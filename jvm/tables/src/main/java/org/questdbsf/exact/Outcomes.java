@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
 import org.questdbsf.audit.StatementCount;
 import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.TableDescription;
@@ -23,6 +24,9 @@ import org.questdbsf.staged.server.StagingSql;
 final class Outcomes {
   /** A server that makes no progress for so long, in a commit or with a log, has failed. */
   private static final long STALL_MILLIS = 60_000;
+
+  /** Another run gets this long to commit, before it is fenced. */
+  private static final long RIVAL_MILLIS = 5_000;
 
   private final StagingSql db;
   private final MarkerTables markers;
@@ -52,23 +56,62 @@ final class Outcomes {
    * @return a marker for each, whose state is COMMITTED if it certainly has
    */
   List<Marker> ofBatch(Set<Long> except) throws SqlFailure, InterruptedException {
-    return settle(MarkerTables.ofBatch(key), List.of(), except, /* mayBeOnItsWay= */ true);
+    String condition = markers.ofBatch(key);
+    List<Marker> found = read(condition);
+    // Another run of a version may be alive, and a fence would make it start over.
+    for (Wait wait = db.newWait().atMost(RIVAL_MILLIS);
+        key.kind() == AppendKey.Kind.VERSION && isAnyRecent(found, except) && !wait.isOver();
+        found = read(condition)) {
+      wait.pause();
+    }
+    return settle(condition, found, except, /* mayBeOnItsWay= */ true, /* areEarlier= */ true);
+  }
+
+  private List<Marker> read(String condition) throws SqlFailure, InterruptedException {
+    List<Marker> found = new ArrayList<>(markers.readCommits(condition));
+    found.addAll(markers.readBegun(condition));
+    return found;
+  }
+
+  private boolean isAnyRecent(List<Marker> found, Set<Long> except)
+      throws SqlFailure, InterruptedException {
+    long last = lastMicros(lastSteps(found, except), Set.of(State.INTENT, State.STAGED));
+    return last > 0 && db.nowMicros() - last < 1000 * RIVAL_MILLIS;
+  }
+
+  /**
+   * Whether an attempt may commit, although other runs may have its version. Each stores a marker
+   * before it asks, so of two attempts at least one sees the other. One that has seen this attempt
+   * must fence it before it goes on.
+   *
+   * @param known the attempts of this run, and those that it has settled
+   */
+  boolean isAlone(List<Marker> own, Set<Long> known) throws SqlFailure, InterruptedException {
+    Set<String> tables = own.stream().map(Marker::table).collect(Collectors.toSet());
+    return (own.get(0).state() == State.STAGED || markers.isUnfenced(own.get(0)))
+        && lastSteps(read(markers.ofBatch(key)), known).stream()
+            .noneMatch(other -> other.state() != State.VOID && tables.contains(other.table()));
   }
 
   /** The same for one attempt of this write, whose markers the server may lack. */
   List<Marker> ofAttempt(List<Marker> own, boolean mayBeOnItsWay)
       throws SqlFailure, InterruptedException {
-    return settle("attempt = " + own.get(0).attempt(), own, Set.of(), mayBeOnItsWay);
+    String condition = "attempt = " + own.get(0).attempt();
+    List<Marker> found = new ArrayList<>(own);
+    found.addAll(markers.readCommits(condition));
+    if (has(State.INTENT, found, Set.of())) {
+      found.addAll(markers.readBegun(condition));
+    }
+    return settle(condition, found, Set.of(), mayBeOnItsWay, /* areEarlier= */ false);
   }
 
   private List<Marker> settle(
-      String condition, List<Marker> own, Set<Long> except, boolean mayBeOnItsWay)
+      String condition,
+      List<Marker> found,
+      Set<Long> except,
+      boolean mayBeOnItsWay,
+      boolean areEarlier)
       throws SqlFailure, InterruptedException {
-    List<Marker> found = new ArrayList<>(own);
-    found.addAll(markers.readCommits(condition));
-    if (own.isEmpty() || has(State.INTENT, found, except)) {
-      found.addAll(markers.readBegun(condition));
-    }
     if (mayBeOnItsWay && has(State.INTENT, found, except)) {
       markers.fence();
       found.addAll(markers.readBegun(condition));
@@ -86,7 +129,7 @@ final class Outcomes {
       Marker outcome = outcomeOf(last, found);
       if (outcome.state() != last.state() && outcome.state().compareTo(State.COMMITTED) >= 0) {
         markers.record(key, outcome); // so that no later attempt needs another fence
-        dropStaging(last.id(), found, own.isEmpty());
+        dropStaging(last.id(), found, areEarlier);
       }
       if (outcome.state() != State.VOID) {
         outcomes.add(outcome);
@@ -98,18 +141,25 @@ final class Outcomes {
   /** No fence stops a commit that has begun, but a restart of the server does. */
   private boolean mayBeCommitting(Collection<Marker> steps)
       throws SqlFailure, InterruptedException {
-    long begun =
-        steps.stream()
-            .filter(step -> step.state() == State.BEGUN)
-            .mapToLong(Marker::micros)
-            .max()
-            .orElse(0);
-    return begun > 0
-        && begun > (Long) db.rows("SELECT pg_postmaster_start_time()::long").get(0).get(0);
+    long begun = lastMicros(steps, Set.of(State.BEGUN));
+    return begun > 0 && begun > serverStart(db);
+  }
+
+  private static long lastMicros(Collection<Marker> steps, Set<State> states) {
+    return steps.stream()
+        .filter(step -> states.contains(step.state()))
+        .mapToLong(Marker::micros)
+        .max()
+        .orElse(0);
+  }
+
+  /** When the server's process began, in microseconds. */
+  static long serverStart(StagingSql db) throws SqlFailure, InterruptedException {
+    return db.sumOfFirstColumn("SELECT pg_postmaster_start_time()::long");
   }
 
   /** The furthest step of each attempt, oldest first. */
-  private static Collection<Marker> lastSteps(List<Marker> markers, Set<Long> except) {
+  static Collection<Marker> lastSteps(List<Marker> markers, Set<Long> except) {
     Map<Marker.Id, Marker> last = new LinkedHashMap<>();
     markers.stream()
         .filter(marker -> !except.contains(marker.attempt()))
@@ -163,20 +213,11 @@ final class Outcomes {
   /**
    * Whether the table is the one of this marker, and no row can have been removed from it since.
    */
-  boolean isUntouched(Marker marker) throws SqlFailure, InterruptedException {
+  private boolean isUntouched(Marker marker) throws SqlFailure, InterruptedException {
     StatementCount now =
         StatementCount.of(db.sql(), db.host(), List.of(marker.table())).get(marker.table());
     return now != null
         && now.tableId() == marker.count().tableId()
         && !now.mayShowRemoval(db.sql(), db.host(), marker.table(), marker.count(), Long.MAX_VALUE);
-  }
-
-  /**
-   * Whether a marker proves that its table has the rows now. A power failure can separate the two.
-   */
-  boolean proves(Marker marker) throws SqlFailure, InterruptedException {
-    return marker.state() == State.COMMITTED
-        && isUntouched(marker)
-        && db.transactionCount(db.require(marker.table()).name()) > marker.count().logged();
   }
 }

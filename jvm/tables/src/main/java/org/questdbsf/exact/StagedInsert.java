@@ -132,16 +132,27 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
               TimeRanges.time((Long) row.get(0), staging),
               TimeRanges.time((Long) row.get(0) + 1, staging)));
     }
+    TimeRanges times = TimeRanges.union(moments);
+    var matches = new RowMatches(db, rows, staging, table, times, true, List.of(), 0);
     return moments.isEmpty()
         ? -1
-        : StagedRows.matches(
-            db,
-            "m",
-            witnessRows(staging),
-            staging,
-            table,
-            TimeRanges.union(moments).sql(table),
-            false);
+        : matches.sum("m", witnessRows(staging), times, values(staging, table));
+  }
+
+  /** The columns that both tables have, apart from the designated timestamp. */
+  private static List<String> values(TableDescription staging, TableDescription target) {
+    return StagedRows.columns(staging).stream()
+        .filter(name -> target.columnType(name).isPresent())
+        .filter(name -> !name.equals(staging.designated().orElseThrow()))
+        .toList();
+  }
+
+  private boolean hasAllRows(StagingSql db, TableDescription staging, TableDescription target)
+      throws SqlFailure, InterruptedException {
+    TimeRanges times = StoredRows.ranges(StagedRows.timesIn(db, staging));
+    long count = db.counts().countVisibleNow(target, times);
+    var matches = RowMatches.of(db, rows, staging, target, times, count, /* hasOwnTimes= */ true);
+    return matches.count(values(staging, target), 0) == matches.rows();
   }
 
   /**
@@ -164,9 +175,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
     }
     target = db.require(last.table()); // with the columns that its log has added
     long rise = copiesIn(db, staging, target) - before;
-    if (rise > 0
-        && rows.presenceIn(db, staging, target, false) == StagedRows.Presence.ALL
-        && rise >= copiesAmongAccepted(db, staging)) {
+    if (rise > 0 && hasAllRows(db, staging, target) && rise >= copiesAmongAccepted(db, staging)) {
       return hasRun && hasTransactionOfItsSize(db, last, staging) ? State.COMMITTED : last.state();
     }
     return target.ttl().isEmpty() && isUntouched.run() ? State.VOID : last.state();

@@ -3,8 +3,6 @@ package org.questdbsf.exact;
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.staged.server.StagingSql.statement;
 
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -19,6 +17,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -26,9 +25,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.Checksums;
 import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
@@ -46,23 +43,8 @@ public record StagedRows(
   private static final Logger LOG = EscapingLogger.of(StagedRows.class);
   private static final long DROP_MILLIS = 5_000;
 
-  /** A server hashes so many rows well within its time limit for a query. */
-  private static final long SLICE_ROWS = 1_000_000;
-
-  /** The copies of a row that both tables have; see {@link #matches}. */
-  private static final String COMMON = "CASE WHEN n < m THEN n ELSE m END";
-
   private static final long POSITIONS = 1L << Integer.SIZE;
   private static final String ATTEMPT = Numbering.COLUMN + " / " + POSITIONS;
-
-  /** How many of a part's rows its table has. */
-  enum Presence {
-    EMPTY_TABLE,
-    NONE,
-    SOME,
-    ALL,
-    UNKNOWN
-  }
 
   /** Takes the attempts before the table is checked. */
   public StagedRows(String stem, Map<Long, Long> accepted, long dropped) {
@@ -71,7 +53,7 @@ public record StagedRows(
 
   /** The start of the names of one write's staging tables. */
   public static String newPrefix(Clock clock) {
-    return MarkerTables.temporaryName("append", clock);
+    return Leftovers.newName("append", clock);
   }
 
   /** The staging table of one table of a write. */
@@ -119,6 +101,22 @@ public record StagedRows(
     return name != null && db.awaitApplied(name) ? db.findAfterReplay(name) : Optional.empty();
   }
 
+  TableDescription require(StagingSql db) throws SqlFailure, InterruptedException {
+    return find(db).orElseThrow(() -> lost("it was dropped or suspended"));
+  }
+
+  /** The first and the last timestamp in the table. */
+  static TimeSpan timesIn(StagingSql db, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT min(t), max(t) FROM (SELECT cast(cast(%s AS timestamp) AS long) t FROM %s)";
+    List<Object> row =
+        db.readAfterReplay(statement(query, table.designated().orElseThrow(), table.name())).get(0);
+    return row.get(0) instanceof Long oldest
+        ? new TimeSpan(oldest, (Long) row.get(1))
+        : TimeSpan.NONE;
+  }
+
   /** Checks that the table has every row, and finds the attempts with copies. */
   StagedRows verified(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
@@ -142,7 +140,7 @@ public record StagedRows(
     return checked;
   }
 
-  SfException lost(String why) {
+  private SfException lost(String why) {
     return new SfException(
         ErrorCode.TABLE_MISSING,
         "Cannot copy the rows from staging table '%s', because %s. They were not stored. Run the write again, or restart the stream."
@@ -194,66 +192,5 @@ public record StagedRows(
     return staging.columns().keySet().stream()
         .filter(name -> !name.equals(Numbering.COLUMN))
         .toList();
-  }
-
-  /**
-   * Counts how many of these rows the target has. Identical rows count as often as both have them.
-   *
-   * @param timedByServer whether each attempt gives the rows other timestamps
-   */
-  Presence presenceIn(
-      StagingSql db, TableDescription table, TableDescription target, boolean timedByServer)
-      throws SqlFailure, InterruptedException {
-    long rows = db.counts().countFrom(from(table, "true"));
-    long found = 0;
-    if (timedByServer) {
-      found = matches(db, COMMON, from(table, "true"), table, target, "true", true);
-    } else {
-      long all = db.counts().count(table, TimeRanges.all());
-      Instant first = db.counts().timeOfRow(table, TimeRanges.all(), 0).orElse(Instant.EPOCH);
-      Instant end =
-          db.counts().newest(table, TimeRanges.all()).orElse(first).plus(1, ChronoUnit.MICROS);
-      for (TimeRanges slice :
-          db.counts().slices(table, TimeRanges.of(first, end), all, SLICE_ROWS)) {
-        found +=
-            matches(
-                db, COMMON, from(table, slice.sql(table)), table, target, slice.sql(target), false);
-      }
-    }
-    return found == 0 ? Presence.NONE : found < rows ? Presence.SOME : Presence.ALL;
-  }
-
-  /**
-   * Sums an expression over the distinct rows that both tables have.
-   *
-   * @param each of {@code n}, a row's copies among the staged ones, and {@code m}, those in the
-   *     target
-   */
-  static long matches(
-      StagingSql db,
-      String each,
-      String staged,
-      TableDescription table,
-      TableDescription target,
-      String inTarget,
-      boolean withoutTime)
-      throws SqlFailure, InterruptedException {
-    String time = table.designated().orElseThrow();
-    List<String> common =
-        columns(table).stream()
-            .filter(
-                name -> target.columnType(name).isPresent() && !(withoutTime && name.equals(time)))
-            .toList();
-    String query =
-        ("SELECT coalesce(sum(%s), 0L) FROM (SELECT a.h, a.n n, count() m FROM (SELECT %s h FROM %s"
-                + " s WHERE %s) t JOIN (SELECT %s h, count() n FROM %s) a ON t.h = a.h)")
-            .formatted(
-                each,
-                Checksums.hash(target, common),
-                identifier(target.name()),
-                inTarget,
-                Checksums.hash(table, common),
-                staged);
-    return (Long) db.readAfterReplay(query).get(0).get(0);
   }
 }

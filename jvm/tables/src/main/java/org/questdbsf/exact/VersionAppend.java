@@ -56,7 +56,8 @@ public record VersionAppend(
       }
     }
     try {
-      MarkerTables.dropOutdatedStaging(db.withoutRetries());
+      StagingSql once = db.withoutRetries();
+      Leftovers.drop(once, MarkerTables.startingWith(once, "questdb_sf_append_"));
     } catch (SqlFailure ignored) {
       // The rows are stored, and the next write looks again.
     }
@@ -84,8 +85,7 @@ public record VersionAppend(
 
   private void upsert(StagingSql db, Part part) throws SqlFailure, InterruptedException {
     StagedRows staged = rows.stage(part);
-    TableDescription staging =
-        staged.find(db).orElseThrow(() -> staged.lost("it was dropped or suspended"));
+    TableDescription staging = staged.require(db);
     staged.verified(db, staging);
     rows.checkTable(part);
     TableDescription target = fit(db, staging, part.table());

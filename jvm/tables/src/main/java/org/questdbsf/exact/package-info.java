@@ -9,9 +9,12 @@
  *
  * <p>If a write may be stored already, {@code Outcomes} finds out what has become of each attempt,
  * and {@code Repeats} decides whether one of them is this write. It knows the write by its {@code
- * AppendKey}, shares a {@code BatchHistory} with the other writes of a micro-batch, and leaves what
- * it cannot decide to the user, through {@code Alerts}. {@code SplitTransaction} looks for rows
- * that an attempt without a commit has left in a renamed table.
+ * AppendKey}, and shares a {@code BatchHistory} with the other writes of a micro-batch. {@code
+ * StoredRows} tells it whether a marker's rows are gone, by the queries of {@code RowMatches}. What
+ * neither can decide is left to the user, through {@code Alerts}.
+ *
+ * <p>{@code SplitTransaction} looks for rows that an attempt without a commit has left in a renamed
+ * table. {@code Durability} waits for the disk, and {@code Leftovers} drops what dead writes leave.
  *
  * <p>{@code VersionAppend} commits the held rows of a write with {@code version_column}.
  *

@@ -40,6 +40,7 @@ final class Bracket {
   private byte[] closing; // null until there is a verdict
   private Iterator<byte[]> opening;
   private boolean awaitsFlush; // the last opening message commits
+  private boolean owesSecondTurn;
   private long closingSequence = Long.MAX_VALUE;
 
   private int pongs;
@@ -93,8 +94,7 @@ final class Bracket {
   private boolean takeVerdict() {
     if (transaction == null) {
       transaction = context.parts.transaction().get();
-      transaction.offer(wire.link().endpoint());
-      context.progress.wakeWaiters();
+      offer(/* hasSent= */ false);
     }
     Transaction.Verdict verdict = transaction.verdict();
     if (verdict == null) {
@@ -103,7 +103,26 @@ final class Bracket {
     leaveOut(verdict.leftOut());
     opening = verdict.opening().iterator();
     closing = verdict.closing();
+    owesSecondTurn = verdict.asksAgain();
     return true;
+  }
+
+  private void offer(boolean hasSent) {
+    transaction.offer(wire.link().endpoint(), hasSent);
+    context.progress.wakeWaiters();
+  }
+
+  /** Offers the second turn if the producer wants one. Returns whether the commit may follow. */
+  boolean mayCommit() throws Disconnect {
+    if (owesSecondTurn) {
+      owesSecondTurn = false;
+      offer(/* hasSent= */ true);
+    }
+    Transaction.Verdict verdict = transaction.verdict();
+    if (verdict != null && verdict.closing() == null) {
+      throw Disconnect.planned("another run of the same write has begun");
+    }
+    return verdict != null;
   }
 
   private void leaveOut(Set<String> tables) {
@@ -131,6 +150,11 @@ final class Bracket {
 
   void countPongs(int received) {
     pongs = received;
+  }
+
+  /** Whether the server owes the answer to a flush, whatever else the frames wait for. */
+  boolean awaitsPong() {
+    return isOpen() && pongs < awaitedPongs;
   }
 
   /** Whether the server has taken all sent messages. If that is not known, asks with a PING. */

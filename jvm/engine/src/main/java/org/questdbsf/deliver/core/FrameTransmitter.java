@@ -135,11 +135,6 @@ final class FrameTransmitter {
     return hold == Hold.OBSTACLE;
   }
 
-  /** Whether the next frame waits for its transaction to be opened. */
-  boolean awaitsOpening() {
-    return hold == Hold.VERDICT;
-  }
-
   boolean awaitsOrder() {
     return hold == Hold.ORDER;
   }
@@ -166,7 +161,10 @@ final class FrameTransmitter {
     if (open && fsn <= context.ring.publishedFsn() && !context.plan.isRetired(fsn) && !waits(fsn)) {
       hold = attempt(fsn);
     } else if (open && bracket.awaitsCommit() && bracket.isFlushed()) {
-      hold = bracket.mayBeSplit() ? checkTablesForCommit() : Hold.NONE;
+      hold =
+          !bracket.mayCommit()
+              ? Hold.VERDICT
+              : bracket.mayBeSplit() ? checkTablesForCommit() : Hold.NONE;
       if (hold == Hold.NONE) {
         bracket.commit();
       }

@@ -175,8 +175,8 @@ final class Session {
     long now = context.now();
     long counted = Math.max(context.ring.ackedFsn(), inFlight.okFsn());
     boolean owesOk = inFlight.sent(counted + 1) && !held.coverAllSent();
-    owesOk |= bracket.isOpen() && transmitter.awaitsOpening(); // it owes a PONG
     owesOk &= !(audit.isInGroup() && lookups.isAsking()); // a group is answered only at its end
+    owesOk |= bracket.awaitsPong();
     keepalive.unacknowledged(owesOk || wait.isWaiting() && pongsAtPing == pongs, now);
     boolean confirming = acks.confirmationsPending();
     switch (keepalive.check(now, confirming)) {

@@ -1,40 +1,81 @@
 package org.questdbsf.qwp.frame;
 
+import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
 
 /**
  * A hash of rows. The hashes of frames add up, so the sum does not depend on the order of the rows,
  * or on how they are split into frames. A null counts as a missing column.
  *
- * <p>Marker tables store this hash, so it must never change.
+ * <p>Marker tables store these hashes, so they must never change.
+ *
+ * @param all of the whole rows
+ * @param stable without floating-point and other varying columns; 0 if no value is left
+ * @param columns of the values of each column, by its name in lower case
  */
-public final class FrameHash {
-  private FrameHash() {}
+public record FrameHash(long all, long stable, SortedMap<String, Long> columns)
+    implements Serializable {
+  public static final FrameHash NONE = new FrameHash(0, 0, Collections.emptySortedMap());
 
-  /** The sum of the hashes of a frame's rows. */
-  public static long of(StoredFrame frame) {
+  /** The name of the designated timestamp in a frame. */
+  public static final String TIME = "";
+
+  private static final Set<QwpType> FLOATING =
+      EnumSet.of(QwpType.FLOAT, QwpType.DOUBLE, QwpType.DOUBLE_ARRAY);
+
+  public FrameHash plus(FrameHash other) {
+    SortedMap<String, Long> sums = new TreeMap<>(columns);
+    other.columns.forEach((name, hash) -> sums.merge(name, hash, Long::sum));
+    return new FrameHash(all + other.all, stable + other.stable, sums);
+  }
+
+  /**
+   * Hashes a frame's rows.
+   *
+   * @param varying the columns that a retry computes anew, in lower case
+   */
+  public static FrameHash of(StoredFrame frame, Set<String> varying) {
     long[] symbols = new long[frame.symbolEnd()];
     Arrays.setAll(symbols, id -> of(frame.symbol(id)));
-    long[] rows = new long[frame.rows()];
+    long[] ofStable = new long[frame.rows()];
+    long[] ofOthers = new long[frame.rows()];
+    SortedMap<String, Long> columns = new TreeMap<>();
     for (StoredColumn column : frame.columns()) {
-      long name = of(Names.fold(column.name()));
+      String name = Names.fold(column.name());
+      long[] rows =
+          varying.contains(name) || FLOATING.contains(column.type()) ? ofOthers : ofStable;
+      long ofName = of(name);
+      long sum = 0;
       for (int row = 0; row < rows.length; row++) {
         if (!column.isNull(row)) {
-          rows[row] += mix(name + value(column, row, symbols));
+          long hash = mix(ofName + value(column, row, symbols));
+          rows[row] += hash;
+          sum += hash;
         }
       }
+      if (sum != 0) {
+        columns.put(name, sum);
+      }
     }
-    long sum = 0;
-    for (long row : rows) {
-      sum += mix(row + 1);
+    long all = 0;
+    long stable = 0;
+    for (int row = 0; row < ofStable.length; row++) {
+      all += mix(ofStable[row] + ofOthers[row] + 1);
+      stable += mix(ofStable[row]); // 0 for a row without such values
     }
-    return sum;
+    return new FrameHash(all, stable, columns);
   }
 
   /** The hash of a text. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,23 +36,40 @@ class FrameHashTest {
 
   @Test
   void neitherOrderNorFramesNorSymbolIdsMatter() {
-    long whole = FrameHash.of(frame("a x 1", "b y -", "a x 1"));
-    assertEquals(whole, FrameHash.of(frame("b y -")) + FrameHash.of(frame("a x 1", "a x 1")));
+    long whole = all(frame("a x 1", "b y -", "a x 1"));
+    assertEquals(whole, all(frame("b y -")) + all(frame("a x 1", "a x 1")));
     SymbolDictionary others = new SymbolDictionary();
     IntStream.range(0, 300).forEach(id -> others.idOf("s" + id));
     FrameCopy copy = new FrameCopy(frame("a x 1", "a x 1", "b y -"), others, "other", null);
-    assertEquals(whole, FrameHash.of(StoredFrame.selfContained(copy.message(0))));
+    assertEquals(whole, all(StoredFrame.selfContained(copy.message(0))));
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"a x 2,b y 1", "x a 1,b y 2", "a x 1,b y 2,b y 2", "a x 1,b y -", "a x 1"})
   void otherRowsHaveAnotherHash(String rows) {
-    assertNotEquals(FrameHash.of(frame("a x 1", "b y 2")), FrameHash.of(frame(rows.split(","))));
+    assertNotEquals(all(frame("a x 1", "b y 2")), all(frame(rows.split(","))));
   }
 
   @Test
   void storedMarkersKeepMatching() {
-    assertEquals(-6018164420290859847L, FrameHash.of(frame("é a_text_of_two_words 1", "b y -")));
+    assertEquals(-6018164420290859847L, all(frame("é a_text_of_two_words 1", "b y -")));
+  }
+
+  @Test
+  void varyingColumnsChangeNeitherTheStableHashNorOtherColumns() {
+    FrameHash one = FrameHash.of(frame("a x 1", "b y -"), Set.of("n"));
+    FrameHash other =
+        FrameHash.of(frame("b y 2"), Set.of("n")).plus(FrameHash.of(frame("a x -"), Set.of("n")));
+    assertEquals(one.stable(), other.stable());
+    assertEquals(one.columns().get("text"), other.columns().get("text"));
+    assertNotEquals(one.columns().get("n"), other.columns().get("n"));
+    assertEquals(0, FrameHash.of(frame("a x 1"), Set.of("sym", "text", "n")).stable());
+    assertEquals(1519543402570219160L, one.stable()); // markers store these too
+    assertEquals(-5642034649386550943L, one.columns().get("n"));
+  }
+
+  private static long all(StoredFrame frame) {
+    return FrameHash.of(frame, Set.of()).all();
   }
 }

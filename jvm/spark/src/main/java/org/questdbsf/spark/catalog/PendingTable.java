@@ -28,6 +28,7 @@ import org.questdbsf.spark.catalog.table.TableNames;
 import org.questdbsf.spark.catalog.table.TableProperties;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.Answer;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.monitor.VisibilityWait;
 import org.questdbsf.spark.options.ExactWrites;
@@ -35,6 +36,7 @@ import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.overwrite.OverwriteMode;
 import org.questdbsf.spark.overwrite.Replacement;
 import org.questdbsf.spark.query.PlanLookup;
@@ -189,7 +191,15 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
 
   private SfWrite open(LogicalWriteInfo info, WritePlan plan, SfOptions ofWrite) {
     SparkRules.checkReplacement(ofWrite); // here, so that the error names no staging table
-    ExactWrites.checkVersion(ofWrite, /* appends= */ false);
+    boolean isAppend = saves && replaced == null && !orCreates;
+    if (!isAppend) {
+      TxnOptions.reject(ofWrite);
+    }
+    // Only an append to the table itself leaves the marker by which its retry is skipped.
+    boolean hasVersion =
+        isAppend
+            && TxnOptions.ofAppend(ofWrite, ExactWrites.expectKeys(ofWrite), Sessions::setting)
+                .isSet(SfOption.TXN_VERSION);
     if (keepsIds() && NullIds.position(new FlatSchema(ofWrite, info.schema()).schema()) < 0) {
       new OwnReads(plan, name, options::connection).rejectLossOfIds(SfOptions.target(name));
     }
@@ -204,7 +214,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
       define(info.schema());
       // A partial overwrite creates its table empty, because other jobs may bring their rows at
       // once.
-      target = replaced != null && changesOnlyRows() ? replaced : create(plan, isWhole);
+      target =
+          replaced != null && changesOnlyRows() ? replaced : create(plan, isWhole && !hasVersion);
     }
     CatalogTable table = new CatalogTable(cached, spelling, options, target);
     if (replaced == null) {
@@ -227,7 +238,9 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
             : table.sink(info.schema(), given, false);
     Replaced removed =
         hasCondition ? OverwriteMode.where(ofWrite, table.readTable()) : byMode(ofWrite);
-    write = new SfWrite(sink, info.queryId(), info.schema(), plan, removed).into(replacement);
+    write =
+        new SfWrite(sink, info.queryId(), info.schema(), plan, hasVersion ? null : removed)
+            .into(replacement);
     return write;
   }
 

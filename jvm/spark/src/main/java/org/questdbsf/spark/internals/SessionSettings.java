@@ -1,7 +1,6 @@
 package org.questdbsf.spark.internals;
 
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.spark.TaskContext;
@@ -16,7 +15,7 @@ public final class SessionSettings {
   static String get(String key, String unset) {
     TaskContext task = TaskContext.get();
     return task != null
-        ? Objects.requireNonNullElse(task.getLocalProperty(key), unset)
+        ? Optional.ofNullable(task.getLocalProperty(key)).orElse(unset)
         : ofActiveSession().map(settings -> settings.get(key, unset)).orElse(unset);
   }
 

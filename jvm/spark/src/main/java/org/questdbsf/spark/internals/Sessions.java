@@ -50,6 +50,11 @@ public final class Sessions {
         SessionSettings.ofSpark("spark.sql.adaptive.enabled", "true").strip());
   }
 
+  /** A setting of this thread's session, or null. The JVM need not have a session. */
+  public static String setting(String key) {
+    return SessionSettings.get(key, null);
+  }
+
   /** Hadoop's settings, with those of the session. A vendor may add credentials to its own copy. */
   public static Configuration hadoop(SparkSession session) {
     return Hook.HADOOP

@@ -1,21 +1,23 @@
 package org.questdbsf.spark.losses;
 
 import java.io.IOException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.exact.Alerts;
+import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
-import org.questdbsf.exact.MarkerTables;
+import org.questdbsf.exact.Leftovers;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.slf4j.Logger;
 
 /**
  * Tells the exactly-once writes of one run what its checkpoint knows of their micro-batch.
  *
- * <p>Only the first micro-batch of a run can be a repetition. Its earlier attempt has left markers
- * if it was planned after the time in the file {@code markers-since}. Thread-safe.
+ * <p>An earlier attempt of a run's first micro-batch has left markers if it was planned after the
+ * time in the file {@code markers-since}. Thread-safe.
  */
 public final class CommitHistory {
   private static final Logger LOG = EscapingLogger.of(CommitHistory.class);
@@ -25,8 +27,14 @@ public final class CommitHistory {
    * A micro-batch.
    *
    * @param input a hash of its first and last offsets; 0 if they cannot be read
+   * @param planned Spark's time for it, in epoch millis; 0 if that cannot be read
    */
-  public record Batch(long number, long input, BatchHistory history) {}
+  public record Batch(long number, long input, long planned, BatchHistory history) {
+    /** The key of one of its writes. */
+    public AppendKey key(AppendKey.Kind kind, String stream, long writer) {
+      return new AppendKey(kind, stream, number, writer, input, planned, null);
+    }
+  }
 
   @Nullable private final LedgerFiles files;
   private final Supplier<Optional<Long>> triggerBegan;
@@ -53,7 +61,6 @@ public final class CommitHistory {
       return current;
     }
     boolean isFirst = current == null;
-    final boolean mayBeRepeated = isFirst || current.history.awaitsCheck(); // as after no rows
     if (!isFirst) {
       current.history.forgetAnswers();
     }
@@ -75,7 +82,11 @@ public final class CommitHistory {
         new Batch(
             number,
             input,
-            new BatchHistory(mayBeRepeated, isFirst && mayBeUnmarked(plan.atMillis()), alerts));
+            Objects.requireNonNullElse(plan.atMillis(), 0L),
+            new BatchHistory(
+                isFirst ? null : current.history,
+                isFirst && mayBeUnmarked(plan.atMillis()),
+                alerts));
     return current;
   }
 
@@ -117,7 +128,7 @@ public final class CommitHistory {
     long since = loadSince().orElseGet(() -> saveSince(began));
     isEndless = since == Long.MAX_VALUE;
     return plannedAt < began
-        && (plannedAt < since || began - plannedAt > MarkerTables.DOUBT_RETENTION.toMillis());
+        && (plannedAt < since || began - plannedAt > Leftovers.RETENTION.toMillis());
   }
 
   private Optional<Long> loadSince() {

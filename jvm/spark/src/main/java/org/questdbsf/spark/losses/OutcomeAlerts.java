@@ -38,16 +38,10 @@ record OutcomeAlerts(LedgerFiles files) implements Alerts {
   }
 
   @Override
-  public SfException raise(String name, String problem, boolean maySkip) {
+  public SfException raise(String name, String problem) {
     String text =
-        "%s To send the rows, which duplicates any that are stored, delete the file %s and restart the stream.%s"
-            .formatted(
-                problem,
-                files.shown(alert(name)),
-                maySkip
-                    ? " If they are all stored, rename that file to %s instead, and restart."
-                        .formatted(skip(name))
-                    : " Stored rows that you remove before the restart are not duplicated.");
+        "%s To send the rows, which duplicates any that are stored, delete the file %s and restart the stream. To skip them and keep the table as it is, rename that file to %s instead, and restart."
+            .formatted(problem, files.shown(alert(name)), skip(name));
     try {
       files.write(alert(name), text + "\n", /* createIfMissing= */ true);
       files.delete(skip(name));

@@ -2,9 +2,8 @@ package org.questdbsf.spark.options;
 
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.Escaping;
-import org.questdbsf.error.SfException;
+import org.questdbsf.exact.Durability;
+import org.questdbsf.metadata.HiddenTime;
 
 /** The options that decide whether the driver commits an append to a table without keys. */
 public final class ExactWrites {
@@ -19,13 +18,14 @@ public final class ExactWrites {
   public static boolean areTurnedOff(SfOptions options) {
     return options.isSet(SfOption.ATOMIC)
         && !options.on(SfOption.ATOMIC)
+        && !options.isSet(SfOption.LINGER_MILLIS)
         && apply(options.without(SfOption.ATOMIC));
   }
 
   /** The setting that rules out one commit by the driver, or that asks for another path. */
-  private static Optional<String> obstacle(SfOptions options) {
-    if (options.commitOn() != CommitOn.ACK) {
-      return Optional.of("commit_on=" + options.commitOn().text());
+  static Optional<String> obstacle(SfOptions options) {
+    if (options.commitOn().onDisk()) {
+      return Optional.of("commit_on=store");
     }
     if (options.on(SfOption.EXACTLY_ONCE)) {
       return Optional.of("exactly_once=on");
@@ -33,48 +33,34 @@ public final class ExactWrites {
     if (options.is(SfOption.SQL_PATH, "off")) {
       return Optional.of("sql_path=off");
     }
-    return Stream.of(SfOption.ATOMIC, SfOption.SF_DIR, SfOption.LINGER_MILLIS)
-        .filter(options::isSet)
-        .map(SfOption::key)
-        .findFirst();
+    return Optional.of(SfOption.ATOMIC).filter(options::isSet).map(SfOption::key);
   }
 
-  /** The {@code txnVersion}, which must be set. */
-  public static long version(SfOptions options) {
-    String text = options.get(SfOption.TXN_VERSION);
-    if (!text.matches("\\d{1,18}")) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "txnVersion=%s is not a whole number of at most 18 digits."
-              .formatted(Escaping.excerpt(text)));
-    }
-    return Long.parseLong(text);
+  /** Whether the options ask for deduplication keys, which counts if a table is unknown. */
+  public static boolean expectKeys(SfOptions options) {
+    return options.on(SfOption.EXACTLY_ONCE)
+        || HiddenTime.isConstant(options.text(SfOption.TIMESTAMP))
+        || options.on(SfOption.REQUIRE_DEDUP)
+        || Stream.of(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.VERSION_COLUMN)
+            .anyMatch(options::isSet);
   }
 
-  /**
-   * Rejects {@code txnAppId} and {@code txnVersion} where they would have no effect.
-   *
-   * @param appends false for an overwrite, a merge or a statement that creates its table
-   */
-  public static void checkVersion(SfOptions options, boolean appends) {
-    if (options.isSet(SfOption.TXN_APP_ID) != options.isSet(SfOption.TXN_VERSION)) {
-      throw OptionRules.conflict("txnAppId and txnVersion must be set together.");
-    }
-    if (!options.isSet(SfOption.TXN_VERSION)) {
-      return;
-    }
-    version(options);
-    if (!appends) {
+  /** Rejects {@code linger_millis} for a table without keys, whose rows wait for the commit. */
+  public static void checkLinger(SfOptions options) {
+    if (options.isSet(SfOption.LINGER_MILLIS) && apply(options)) {
       throw OptionRules.conflict(
-          "txnAppId and txnVersion apply only to an append to an existing table, or to save() with"
-              + " create_table=on. Remove them from an overwrite, which is idempotent without them."
-              + " Otherwise create the table first.");
+          "linger_millis cannot be used with an exactly-once write to %s, whose rows appear at the commit. Remove linger_millis. To send rows earlier and accept duplicates after a retry, set atomic=off."
+              .formatted(options.target()));
     }
-    obstacle(options)
-        .ifPresent(setting -> {
-          throw OptionRules.conflict(
-              "txnAppId and txnVersion cannot be used with %s; remove that option."
-                  .formatted(setting));
-        });
+  }
+
+  /** What the commit waits for. */
+  public static Durability durability(SfOptions options) {
+    if (options.commitOn() != CommitOn.DURABLE) {
+      return Durability.NONE;
+    }
+    return options.is(SfOption.REQUEST_DURABLE_ACK, "local")
+        ? Durability.LOCAL
+        : Durability.REPLICATED;
   }
 }

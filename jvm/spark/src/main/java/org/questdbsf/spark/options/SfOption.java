@@ -332,7 +332,8 @@ public enum SfOption implements Option {
       in(WRITE, MERGE, REPAIR),
       Where.BATCH,
       "Whole number that identifies an append of that job. An append with the same txn_app_id,"
-          + " version, table and rows is skipped for 90 days. Also spelled txnVersion.",
+          + " version, table and rows is skipped for 90 days. Requires a table without"
+          + " deduplication keys. Also spelled txnVersion.",
       "txnversion"),
   ATOMIC_MAX_BYTES(
       ValueType.size(1),
@@ -455,7 +456,8 @@ public enum SfOption implements Option {
       in(WRITE, MERGE),
       "How long a task buffers a row before it sends a partly filled frame. Each frame is a"
           + " transaction. Default: 100 in Real-Time Mode. Otherwise, rows are buffered until the"
-          + " frame is full or the task ends."),
+          + " frame is full or the task ends. A table without deduplication keys requires"
+          + " atomic=off."),
 
   // Errors
   ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false),

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.expressions.Alias;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
@@ -16,6 +17,7 @@ import org.apache.spark.sql.catalyst.plans.logical.CTERelationDef;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationRef;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.execution.LogicalRDD;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Trees;
 
 /** Finds the columns of a query that may get other values when Spark computes the query again. */
@@ -54,7 +56,7 @@ public final class Randomness {
   }
 
   private static final Set<String> CLOCKS =
-      Set.of("CurrentTimestamp", "Now", "LocalTimestamp", "CurrentDate");
+      Set.of("CurrentTimestamp", "Now", "LocalTimestamp", "CurrentDate", "CurrentTime");
 
   private final Map<Long, Kind> byId = new HashMap<>(); // a missing attribute is stable
   private final Map<Long, LogicalPlan> definitions = new HashMap<>();
@@ -82,7 +84,7 @@ public final class Randomness {
     }
     for (Attribute column : Trees.output(query)) {
       byName.put(column.name(), kindOf(column));
-      if (stream != null && readsClock(column)) {
+      if (!query.isStreaming() && readsClock(column)) {
         namesOfClock.add(column.name());
       }
     }
@@ -93,7 +95,15 @@ public final class Randomness {
     return byName.getOrDefault(name, Kind.STABLE);
   }
 
-  /** Whether {@code foreachBatch} computes a column from the clock, which a retry reads again. */
+  /** The columns that come from the clock or a random function, in lower case. */
+  public Set<String> varying() {
+    return byName.keySet().stream()
+        .filter(name -> ofColumn(name).varies() || readsClock(name))
+        .map(Names::fold)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether a batch write computes a column from the clock, which a retry reads again. */
   public boolean readsClock(String column) {
     return namesOfClock.contains(column);
   }

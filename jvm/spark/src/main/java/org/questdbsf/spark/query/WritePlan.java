@@ -12,6 +12,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.spark.internals.Answer;
@@ -96,10 +97,14 @@ public record WritePlan(
         Hook.WALK.attempt(() -> ColumnOrigin.of(query, column)).orElse(ColumnOrigin.UNTRACED);
   }
 
-  /** Only a write in {@code foreachBatch} asks, whose stream may have made random columns too. */
+  /** The stream of a write in {@code foreachBatch} may have made random columns too. */
   private static Optional<Randomness> randomnessOfBatch(SparkSession session, LogicalPlan query) {
-    return Streams.find(session, Streams.current(session))
-        .flatMap(stream -> Hook.WALK.attempt(() -> new Randomness(query, Streams.plan(stream))));
+    StreamingQuery stream =
+        Optional.ofNullable(Streams.current(session))
+            .flatMap(id -> Streams.find(session, id))
+            .orElse(null);
+    return Hook.WALK.attempt(
+        () -> new Randomness(query, stream == null ? null : Streams.plan(stream)));
   }
 
   private static Set<String> outdatedIn(LogicalPlan query) {

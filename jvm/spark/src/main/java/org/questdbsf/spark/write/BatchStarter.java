@@ -6,10 +6,10 @@ import org.apache.spark.sql.streaming.StreamingQuery;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.write.start.MicroBatches;
 import org.questdbsf.spark.write.start.RowIdClaims;
 import org.questdbsf.spark.write.start.SparkRules;
@@ -69,8 +69,8 @@ record BatchStarter(
   }
 
   private void checkSaveMode(SfOptions options) {
-    ExactWrites.checkVersion(options, !replaces());
     if (replaces()) {
+      TxnOptions.reject(options);
       SparkRules.checkReplacement(options);
     }
     if (request.overwrites()) {

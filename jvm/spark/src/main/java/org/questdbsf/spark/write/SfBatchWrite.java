@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
@@ -59,6 +60,7 @@ final class SfBatchWrite implements BatchWrite {
       StructType withIds,
       StagedRun staged,
       Arrangement arrangement,
+      Supplier<Set<String>> varying,
       Runnable afterCommit) {
     this.arrangement = arrangement;
     this.afterCommit = afterCommit;
@@ -70,7 +72,7 @@ final class SfBatchWrite implements BatchWrite {
     this.schema = schema;
     this.withIds = withIds;
     this.results = new TaskResults(session.sparkContext());
-    this.exact = new ExactCommit(session.sparkContext(), features.pools(), run, results);
+    this.exact = new ExactCommit(session.sparkContext(), features.pools(), run, results, varying);
   }
 
   /** Called once, after the jobs that the rows depend on and before the first task. */

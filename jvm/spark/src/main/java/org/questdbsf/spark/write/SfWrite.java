@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write;
 
+import java.util.Set;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
@@ -7,6 +8,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
+import org.questdbsf.spark.query.Randomness;
 import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.staged.StagedRun;
@@ -80,6 +82,7 @@ public final class SfWrite implements SinkWrite {
               staging.schemaToFillIds(),
               staging.run(),
               arrangement,
+              () -> request.plan().randomness().get().map(Randomness::varying).orElse(Set.of()),
               afterCommit);
     }
     return batch;
@@ -96,7 +99,7 @@ public final class SfWrite implements SinkWrite {
         request.schema(),
         arrangement,
         results,
-        new ExactCommit(request.context(), request.features().pools(), run, results),
+        new ExactCommit(request.context(), request.features().pools(), run, results, Set::of),
         afterCommit);
   }
 

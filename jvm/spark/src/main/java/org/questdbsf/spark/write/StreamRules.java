@@ -35,6 +35,9 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
     StreamingQuery stream = Streams.find(request.table().session(), request.queryId()).orElse(null);
     check.checkGrouping(request.plan().stream(), stream);
     checkRowIds(stream);
+    if (stream != null && !check.hasKeys()) {
+      SparkRules.checkGeneratedCheckpoint(check.options(), stream);
+    }
   }
 
   /** For an append in {@code foreachBatch}. */

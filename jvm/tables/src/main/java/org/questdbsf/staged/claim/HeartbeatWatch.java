@@ -40,7 +40,7 @@ public final class HeartbeatWatch {
 
   /** Measures a write's silence from now on. */
   public void observe(StagingTables other) throws SqlFailure, InterruptedException {
-    seen.put(other, new Seen(db.nowMillis(), db.transactionCount(other.staging())));
+    seen.put(other, new Seen(db.monotonicMillis(), db.transactionCount(other.staging())));
   }
 
   /** Whether a write's log has changed since it was last observed. */
@@ -80,14 +80,15 @@ public final class HeartbeatWatch {
     Seen first = seen.get(other);
     long millisLeft =
         Math.max(
-            Heartbeat.SILENCE_MILLIS - (db.nowMillis() - first.millis), 2 * Heartbeat.BEAT_MILLIS);
+            Heartbeat.SILENCE_MILLIS - (db.monotonicMillis() - first.millis),
+            2 * Heartbeat.BEAT_MILLIS);
     while (true) {
-      long asked = db.nowMillis();
+      long asked = db.monotonicMillis();
       if (hasBeaten(other) || db.find(tableOfWrite).isEmpty()) {
         return false;
       }
       // A slow answer counts as one poll at most, so a stalled server makes no write look dead.
-      long queryMillis = Math.min(db.nowMillis() - asked, StagingSql.POLL_MILLIS);
+      long queryMillis = Math.min(db.monotonicMillis() - asked, StagingSql.POLL_MILLIS);
       millisLeft -= queryMillis + StagingSql.POLL_MILLIS; // the queries, and the sleep below
       if (millisLeft <= 0) {
         return true;

@@ -81,9 +81,10 @@ final class MergeUpsert {
     if (outcome.isEmpty()) {
       String rowGuard = matched.guard(); // first, so that the check covers what it has read
       check.run();
-      long end = db.nowMillis() + MAX_ATTEMPTS_MILLIS;
+      long end = db.monotonicMillis() + MAX_ATTEMPTS_MILLIS;
       for (int made = 0; outcome.isEmpty(); made++) {
-        outcome = attempt(start(atStart), rowGuard, made < MAX_ATTEMPTS && db.nowMillis() < end);
+        outcome =
+            attempt(start(atStart), rowGuard, made < MAX_ATTEMPTS && db.monotonicMillis() < end);
       }
     }
     return outcome.get();

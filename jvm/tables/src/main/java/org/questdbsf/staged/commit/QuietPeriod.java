@@ -37,7 +37,7 @@ final class QuietPeriod {
       rowCounts.put(some, db.counts().count(table, some));
     }
     this.rhythm = CommitRhythm.of(db, table.name());
-    this.began = db.nowMillis();
+    this.began = db.monotonicMillis();
   }
 
   /** The table's counts at the start. */
@@ -65,7 +65,7 @@ final class QuietPeriod {
   /** Returns whether a slow feed has committed by the time that it was due. */
   private boolean awaitFeed() throws SqlFailure, InterruptedException {
     long due = began + rhythm.feedDueMillis();
-    for (Wait wait = db.newWait(); db.nowMillis() < due; ) {
+    for (Wait wait = db.newWait(); db.monotonicMillis() < due; ) {
       wait.pause();
       if (hasCommits()) {
         return true;
@@ -79,7 +79,7 @@ final class QuietPeriod {
   }
 
   private void sleepUntil(long millis) throws InterruptedException {
-    long left = millis - db.nowMillis();
+    long left = millis - db.monotonicMillis();
     if (left > 0) {
       db.clock().sleep(left);
     }

@@ -72,7 +72,7 @@ final class RefreshPass {
   /** The times in which a view has changed, unless a full refresh has emptied it. */
   private final Map<String, TimeRanges> refreshedTimesByView = new HashMap<>();
 
-  /** When the table or a view lost rows, in {@link StagingSql#nowMillis}. */
+  /** When the table or a view lost rows, in {@link StagingSql#monotonicMillis}. */
   private final Map<String, Long> lostRowsAt = new HashMap<>();
 
   RefreshPass(StagingSql db, String table, RefreshRules rules, Consumer<Warning> warnings) {
@@ -86,7 +86,7 @@ final class RefreshPass {
 
   /** Notes that a table or a view has just lost rows, so that its views may soon turn invalid. */
   void noteLostRows(String base) {
-    lostRowsAt.put(Names.fold(base), db.nowMillis());
+    lostRowsAt.put(Names.fold(base), db.monotonicMillis());
   }
 
   /**

@@ -51,11 +51,11 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
 
   /**
    * Polls the view until a test holds or the deadline has passed, but at least once. Returns
-   * whether the test holds. The deadline is on the clock of {@link StagingSql#nowMillis}.
+   * whether the test holds. The deadline is on the clock of {@link StagingSql#monotonicMillis}.
    */
   boolean pollUntil(long deadlineMillis, Test test) throws SqlFailure, InterruptedException {
     while (true) {
-      boolean over = db.nowMillis() >= deadlineMillis;
+      boolean over = db.monotonicMillis() >= deadlineMillis;
       boolean holds = test.holds(current());
       if (over || holds) {
         return holds;
@@ -148,7 +148,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     MaterializedView before = current();
     refresh(clause(lastMicrosecond(times)));
     return pollUntil(
-        db.nowMillis() + INVALID_PATIENCE_MILLIS,
+        db.monotonicMillis() + INVALID_PATIENCE_MILLIS,
         now -> !now.isInvalid() && refreshBeganBetween(before, now));
   }
 
@@ -168,7 +168,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
       throws SqlFailure, InterruptedException {
     if (errors.last().isPresent()) { // an earlier error would look like a failure of this refresh
       refresh(clause(lastMicrosecond(reached)));
-      pollUntil(db.nowMillis() + CLEARING_MILLIS, now -> errors.last().isEmpty());
+      pollUntil(db.monotonicMillis() + CLEARING_MILLIS, now -> errors.last().isEmpty());
     }
     MaterializedView before = current();
     long logLength = db.transactionCount(view.name());
@@ -202,7 +202,7 @@ record ViewRefresh(StagingSql db, MaterializedView view) {
     Test begun = now -> refreshBeganBetween(before, now);
     refresh(clause(range));
     if (!basePartitions.overlaps(range)) {
-      return pollUntil(db.nowMillis() + SKIPPABLE_MILLIS, begun);
+      return pollUntil(db.monotonicMillis() + SKIPPABLE_MILLIS, begun);
     }
     await(before, begun);
     return true;

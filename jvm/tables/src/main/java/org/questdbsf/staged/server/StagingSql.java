@@ -435,7 +435,7 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   }
 
   /** A monotonic time for deadlines, unrelated to the time of day. */
-  public long nowMillis() {
+  public long monotonicMillis() {
     return TimeUnit.NANOSECONDS.toMillis(clock().nanoTime());
   }
 

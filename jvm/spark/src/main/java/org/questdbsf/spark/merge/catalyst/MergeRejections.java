@@ -10,6 +10,7 @@ import org.apache.spark.sql.types.IntegralType;
 import org.apache.spark.sql.types.StructField;
 import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.query.WriteTarget;
 
 /**
@@ -59,6 +60,16 @@ public record MergeRejections(String statement, WriteTarget table) {
     return of(
         "it was not named as a table of the catalog",
         "Name the table itself, as in questdb.TABLE. See `questdb-sf manual catalog`.");
+  }
+
+  RuntimeException txnVersion(boolean isOption) {
+    return of(
+        "txnAppId and txnVersion apply only to an append, so a rerun would not be skipped",
+        "Make sure that the statement gives the same rows if it runs twice, for example by a"
+            + " condition on a version column. Then "
+            + (isOption
+                ? "remove the two options."
+                : "unset %s for it.".formatted(TxnOptions.SESSION_VERSION)));
   }
 
   RuntimeException schemaEvolution() {

@@ -2,7 +2,9 @@ package org.questdbsf.spark.merge.catalyst;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
@@ -22,10 +24,15 @@ import org.apache.spark.sql.catalyst.plans.logical.UpdateTable;
 import org.apache.spark.sql.catalyst.plans.logical.WithCTE;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.types.DataTypes;
+import org.questdbsf.config.Option;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Plans;
 import org.questdbsf.spark.internals.Scala;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Trees;
+import org.questdbsf.spark.options.OptionTable;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.query.Targets;
 import org.questdbsf.spark.query.WriteTarget;
 import org.questdbsf.spark.read.catalyst.HiddenIds;
@@ -40,6 +47,7 @@ import org.questdbsf.spark.read.catalyst.HiddenIds;
  */
 public final class RowChangeRule {
   private static final String AUTO_MERGE = "spark.databricks.delta.schema.autoMerge.enabled";
+  private static final Set<Option> TXN_OPTIONS = Set.of(SfOption.TXN_APP_ID, SfOption.TXN_VERSION);
 
   private RowChangeRule() {}
 
@@ -62,6 +70,15 @@ public final class RowChangeRule {
       throw rejections.notOfCatalog();
     }
     rejectByForm(statement, rejections);
+    boolean hasVersion =
+        relation.options().keySet().stream()
+            .anyMatch(key ->
+                OptionTable.named(key.toLowerCase(Locale.ROOT))
+                    .filter(TXN_OPTIONS::contains)
+                    .isPresent());
+    if (!keyword.equals("DELETE") && (hasVersion || TxnOptions.areIn(Sessions::setting))) {
+      throw rejections.txnVersion(hasVersion);
+    }
     if (!(target instanceof Filter)) {
       LogicalPlan withIds = HiddenIds.shown(target); // a changed row must keep its ID
       LogicalPlan ready = readyForStars(session, statement, withIds, mergeTarget, rejections);

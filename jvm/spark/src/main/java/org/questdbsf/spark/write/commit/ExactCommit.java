@@ -4,6 +4,8 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.spark.SparkContext;
 import org.questdbsf.error.ErrorCode;
@@ -13,6 +15,7 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
+import org.questdbsf.exact.Durability;
 import org.questdbsf.exact.ExactAppend;
 import org.questdbsf.exact.Part;
 import org.questdbsf.exact.StagedRows;
@@ -22,6 +25,7 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.IdleJob;
 import org.questdbsf.spark.monitor.QueryRegistry;
@@ -30,6 +34,7 @@ import org.questdbsf.spark.monitor.watch.JobWatch;
 import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.lane.HeldOutput;
@@ -54,9 +59,10 @@ public final class ExactCommit {
   private final LanePools pools;
   private final WriteRun run;
   private final TaskResults results;
+  private final Supplier<Set<String>> varying;
 
   private AppendKey key = AppendKey.PLAIN;
-  private BatchHistory history = new BatchHistory(false, false, null);
+  private BatchHistory history = new BatchHistory();
   private Holding holding; // null unless the tasks hold rows
   private ConnectionBudget budget;
 
@@ -65,7 +71,14 @@ public final class ExactCommit {
   private Optional<IdleJob> job; // null until the commit takes a while
   private boolean hasCommitted; // or has tried to
 
-  public ExactCommit(SparkContext context, LanePools pools, WriteRun run, TaskResults results) {
+  /** Takes what gives the columns that a retry computes anew, in lower case. */
+  public ExactCommit(
+      SparkContext context,
+      LanePools pools,
+      WriteRun run,
+      TaskResults results,
+      Supplier<Set<String>> varying) {
+    this.varying = varying;
     this.context = context;
     this.pools = pools;
     this.run = run;
@@ -90,12 +103,11 @@ public final class ExactCommit {
               kind == AppendKey.Kind.SINK
                   ? 0
                   : options.text(SfOption.SENDER_ID).map(FrameHash::of).orElse(0L);
-          key = new AppendKey(kind, run.shownAs(), batch.number(), writer, batch.input());
+          key = batch.key(kind, run.shownAs(), writer);
           history = batch.history();
         });
     if (options.isSet(SfOption.TXN_VERSION)) {
-      history = history.ofVersion(key);
-      key = AppendKey.ofVersion(options.get(SfOption.TXN_APP_ID), ExactWrites.version(options));
+      key = key.withVersion(options.get(SfOption.TXN_APP_ID), TxnOptions.version(options));
       run.writesUnmarked();
     }
   }
@@ -112,7 +124,12 @@ public final class ExactCommit {
               .reserve(writer(), resultBytes == 0 ? Long.MAX_VALUE : resultBytes / 2);
       String prefix = StagedRows.newPrefix(EngineContext.shared().clock());
       holding =
-          new Holding(tasks, reservedBytes / Math.max(1, tasks), prefix, key.stream() != null);
+          new Holding(
+              tasks,
+              reservedBytes / Math.max(1, tasks),
+              prefix,
+              key.stream() != null,
+              key.stream() == null ? Set.of() : varying.get());
     }
     return holding;
   }
@@ -175,7 +192,8 @@ public final class ExactCommit {
             settings.config().reconnectMaxDurationMillis(),
             key,
             history,
-            rows);
+            rows,
+            ExactWrites.durability(settings.options()));
     hasCommitted = true;
     try (rows) {
       if (settings.holdsVersions()) {
@@ -190,7 +208,14 @@ public final class ExactCommit {
       }
       long skipped = append.run();
       history.takeRestoredTables().forEach(table -> warnOfRestoredRows(registry, table));
-      if (skipped > 0) {
+      if (skipped > 0 && key.kind() == AppendKey.Kind.VERSION) {
+        WarningLog.status(
+            LOG,
+            "{} was skipped, because an earlier run has stored its {} rows in {}.",
+            key.describe(),
+            skipped,
+            run.options().target());
+      } else if (skipped > 0) {
         LOG.info(
             "{}: {} rows were not sent again, because an earlier attempt has stored them.",
             run,
@@ -241,7 +266,8 @@ public final class ExactCommit {
   }
 
   private void noteNeed(List<HeldOutput.Result> held) {
-    if (key.stream() != null) {
+    // A write with replicated acknowledgements cannot be staged, so its share must not shrink.
+    if (key.stream() != null && ExactWrites.durability(run.options()) != Durability.REPLICATED) {
       long largest = held.stream().mapToLong(HeldOutput.Result::bytes).max().orElse(0);
       boolean fitted = held.stream().allMatch(task -> task.staged().isEmpty());
       HeldMemory.shared()

@@ -3,9 +3,11 @@ package org.questdbsf.spark.write.lane;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.questdbsf.exact.MarkerTables;
 import org.questdbsf.exact.Part;
 import org.questdbsf.metadata.TimeSpan;
@@ -15,6 +17,7 @@ import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.RowPlan;
 
 /**
  * The rows that one task attempt leaves to the driver. It keeps their frames in memory until they
@@ -49,6 +52,7 @@ public final class HeldOutput {
   private final List<HeldFrame> frames = new ArrayList<>();
   private final Map<String, Part> parts = new LinkedHashMap<>();
   private final Map<String, String> spellings = new HashMap<>();
+  private final Set<String> varying;
   private long bytes;
   private long rows;
 
@@ -57,6 +61,11 @@ public final class HeldOutput {
     this.holding = holding;
     this.attempt = attempt;
     this.staging = new StagingWriter(settings, holding.stagingPrefix(), attempt);
+    this.varying = new HashSet<>(holding.varying());
+    RowPlan.ColumnPlan time = settings.plan().designated();
+    if (time != null && varying.contains(Names.fold(time.name()))) {
+      varying.add(FrameHash.TIME);
+    }
   }
 
   /**
@@ -68,10 +77,10 @@ public final class HeldOutput {
         block.designatedType() == null
             ? TimeSpan.NONE
             : new TimeSpan(block.oldestMicros(0, count), block.newestMicros(0, count));
-    long hash = 0;
+    FrameHash hash = FrameHash.NONE;
     for (byte[] encoded : new HeldFrames(lane.sender()).encode(block)) {
       HeldFrame frame = new HeldFrame(range, encoded);
-      hash += holding.hashesRows() ? FrameHash.of(frame.open()) : 0;
+      hash = holding.hashesRows() ? hash.plus(FrameHash.of(frame.open(), varying)) : hash;
       bytes += encoded.length;
       frames.add(frame);
     }

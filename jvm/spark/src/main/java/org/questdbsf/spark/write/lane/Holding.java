@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write.lane;
 
 import java.io.Serializable;
+import java.util.Set;
 
 /**
  * How the tasks of one batch keep their rows for the driver's commit.
@@ -8,8 +9,10 @@ import java.io.Serializable;
  * @param shareBytes a task with more sends its rows to staging tables instead
  * @param stagingPrefix the start of those tables' names
  * @param hashesRows whether a later attempt must be able to recognize the rows
+ * @param varying the columns that come from the clock or a random function, in lower case
  */
-public record Holding(int tasks, long shareBytes, String stagingPrefix, boolean hashesRows)
+public record Holding(
+    int tasks, long shareBytes, String stagingPrefix, boolean hashesRows, Set<String> varying)
     implements Serializable {
   /** The attempt under which the driver stages the frames that tasks have held. */
   public static final long DRIVER = 0;

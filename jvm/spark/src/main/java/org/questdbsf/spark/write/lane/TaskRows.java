@@ -23,6 +23,8 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SentRows;
 import org.questdbsf.spark.report.TaskRef;
@@ -551,7 +553,11 @@ public final class TaskRows {
   }
 
   private boolean isHeld(String table) {
-    return held != null && (settings.holdsAllRows() || lacksKeys(table));
+    boolean isHeld = held != null && (settings.holdsAllRows() || lacksKeys(table));
+    if (held != null && !isHeld) { // the driver has not seen this table
+      TxnOptions.rejectUpsert(settings.options(), SfOptions.target(table));
+    }
+    return isHeld;
   }
 
   private boolean lacksKeys(String table) {

@@ -198,11 +198,7 @@ public record LaneSettings(
 
   /** Whether the options ask for deduplication keys, which counts if a table is unknown. */
   public boolean expectsKeys() {
-    return options.on(SfOption.EXACTLY_ONCE)
-        || ConstantTime.isAskedBy(options)
-        || options.on(SfOption.REQUIRE_DEDUP)
-        || Stream.of(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.VERSION_COLUMN)
-            .anyMatch(options::isSet);
+    return ExactWrites.expectKeys(options);
   }
 
   /** The folded deduplication keys that the driver has seen, and those that the options name. */

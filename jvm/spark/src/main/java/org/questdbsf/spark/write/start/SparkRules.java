@@ -193,9 +193,11 @@ public final class SparkRules {
     boolean mayBeRealTime =
         stream.realTime() == Answer.YES
             || (stream.realTime() == Answer.UNKNOWN && stream.updateMode() != Answer.NO);
-    return mayBeRealTime && !options.isSet(SfOption.LINGER_MILLIS)
-        ? options.with(SfOption.LINGER_MILLIS, REAL_TIME_LINGER_MILLIS)
-        : options;
+    if (!mayBeRealTime) {
+      return options;
+    }
+    String linger = options.text(SfOption.LINGER_MILLIS).orElse(REAL_TIME_LINGER_MILLIS);
+    return options.with(SfOption.LINGER_MILLIS, linger).inheriting(SfOption.ATOMIC, "off");
   }
 
   /**
@@ -269,6 +271,16 @@ public final class SparkRules {
                       ? "The stream has a temporary checkpoint, which Spark deletes."
                       : "The stream has spark.sql.streaming.checkpointLocation but no queryName, so"
                           + " Spark generates a new checkpoint for each start."));
+    }
+  }
+
+  /** Rejects a sink to a table without keys whose restart would write its whole input again. */
+  public static void checkGeneratedCheckpoint(SfOptions options, StreamingQuery stream) {
+    if (ExactWrites.apply(options)
+        && Streams.checkpointKind(stream).equals(Optional.of(CheckpointKind.GENERATED))) {
+      throw OptionRules.missing(
+          "The stream has spark.sql.streaming.checkpointLocation but no queryName, so Spark generates a new checkpoint for each start, and a restart duplicates rows in %s. Add option(\"checkpointLocation\", \"DIRECTORY\") to writeStream, with a directory on durable storage. A new checkpoint reads the input that earlier starts have stored, too."
+              .formatted(options.target()));
     }
   }
 

@@ -25,8 +25,11 @@ import org.questdbsf.net.HostRound;
 import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.internals.Answer;
+import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.query.BatchResults;
 import org.questdbsf.spark.query.StreamPlan;
 import org.questdbsf.spark.query.StreamPlan.Grouping;
@@ -250,6 +253,11 @@ public final class StartCheck {
     return target.isMissing();
   }
 
+  /** Whether the table has deduplication keys. For an unknown one, the options decide. */
+  public boolean hasKeys() {
+    return live == null ? ExactWrites.expectKeys(options) : !live.dedupKeys().isEmpty();
+  }
+
   private FrameKeys keys() {
     return new FrameKeys(options, flat, live, isMissing());
   }
@@ -298,6 +306,12 @@ public final class StartCheck {
     options = creation.decide(options, answers, warnings::add);
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
     options = SparkRules.withLinger(options, stream);
+    if (!hasKeys() && replaced == null && (live != null || isMissing())) {
+      ExactWrites.checkLinger(options);
+    }
+    if (appends && !streaming) {
+      options = TxnOptions.ofAppend(options, hasKeys(), Sessions::setting);
+    }
     List<String> keys = live == null ? null : live.dedupKeys();
     SparkRules.duplicatesWarning(options, stream, keys).ifPresent(warnings::add);
     if (streaming && reach == Reach.CREATE) {

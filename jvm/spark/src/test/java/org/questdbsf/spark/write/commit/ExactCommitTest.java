@@ -2,14 +2,20 @@ package org.questdbsf.spark.write.commit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.spark.write.task.ExactWrite.HELD;
 import static org.questdbsf.spark.write.task.ExactWrite.STAGED;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -26,6 +32,7 @@ import org.questdbsf.spark.write.task.ExactFixture;
 import org.questdbsf.spark.write.task.ExactWrite;
 import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.NackRule;
+import org.questdbsf.testserver.Release;
 
 /** One exactly-once append, through the faults of its own process. */
 @Timeout(120)
@@ -195,6 +202,75 @@ class ExactCommitTest extends ExactFixture {
     server.awaitApplied("questdb_sf_commits");
     assertFalse(server.query(query).isEmpty());
     assertRows(FIRST);
+  }
+
+  @Test
+  void aDurableCommitIsOneTransactionAndWaitsForItsAcknowledgement() throws Exception {
+    server.script().grantDurableAcks(true).holdDurableAcks(true);
+    ExactWrite write = write(HELD, "commit_on", "durable").task(FIRST).lostTask(FIRST).task(SECOND);
+    FutureTask<?> commit =
+        new FutureTask<>(() -> {
+          write.commit();
+          return null;
+        });
+    new Thread(commit).start();
+    server.awaitRows(table, FIRST.size() + SECOND.size());
+    assertThrows(TimeoutException.class, () -> commit.get(300, TimeUnit.MILLISECONDS));
+    server.script().holdDurableAcks(false);
+    commit.get();
+    assertRows(FIRST, SECOND);
+  }
+
+  @Test
+  void anInsertCannotHaveAReplicatedAcknowledgement() throws Exception {
+    server.script().grantDurableAcks(true);
+    assertFails(
+        ErrorCode.ATOMIC_UNAVAILABLE, write(STAGED, "commit_on", "durable").task(FIRST)::commit);
+    assertRows();
+  }
+
+  /** The relay gives the column of QuestDB 10.2 a value. */
+  @ParameterizedTest
+  @ValueSource(strings = {"sequencerTxn", "0L"})
+  void anInsertWaitsForTheServersDisk(String lastDurable) throws Exception {
+    server.script().like(Release.V10_2).adaptiveCommits(true);
+    relay.requests = text -> text.replace("localDurableSeqTxn", lastDurable);
+    ExactWrite write =
+        write(STAGED, "request_durable_ack", "local", "reconnect_max_duration_millis", "1000");
+    write.task(FIRST);
+    if (lastDurable.equals("0L")) {
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, write::commit);
+    } else {
+      write.commit();
+    }
+    assertRows(FIRST);
+  }
+
+  @Test
+  void lingerNeedsAtomicOffOrKeys() throws Exception {
+    assertFails(ErrorCode.CONFIG_CONFLICT, () -> write(HELD, "linger_millis", "10"));
+    write(HELD, "linger_millis", "10", "atomic", "off");
+    server.sql("ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(ts)".formatted(table));
+    server.awaitApplied(table);
+    write(HELD, "linger_millis", "10");
+  }
+
+  @Test
+  void onlyIdleLeftoversAreDropped() throws Exception {
+    String old = "questdb_sf_%s_1700000000_0123456789abcdef_%s";
+    String recent =
+        old.formatted("append", "a").replace("1700000000", "" + Instant.now().getEpochSecond());
+    String inUse = old.formatted("append", "b");
+    String fence = old.formatted("fenced", "of");
+    String foreign = "questdb_sf_append_1700000000_mine";
+    for (String name :
+        List.of(recent, inUse, foreign, "to_fence", old.formatted("append", "c"), fence + "_1")) {
+      server.sql("CREATE TABLE " + name + " " + ExactWrite.COLUMNS);
+    }
+    server.sql("INSERT INTO %s VALUES (0, 'a', 1)".formatted(inUse));
+    server.sql("RENAME TABLE to_fence TO " + fence);
+    write(HELD).task(FIRST).commit();
+    assertEquals(Set.of(recent, inUse, fence, foreign), Set.copyOf(temporaryTables("")));
   }
 
   @Test

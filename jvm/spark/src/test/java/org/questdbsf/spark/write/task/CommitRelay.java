@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -13,6 +14,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 
 /**
  * A loopback relay that spoils the next commits: a message to the marker table, or an INSERT
@@ -37,6 +39,12 @@ public final class CommitRelay implements AutoCloseable {
 
   /** Runs once, before the next frame with a user's rows but the first goes to the server. */
   public volatile Work betweenFrames = () -> {};
+
+  /** Changes the head of each HTTP request. */
+  public volatile UnaryOperator<String> requests = text -> text;
+
+  /** Whether the next connection that sends a marker gets no answer any more. */
+  public final AtomicBoolean silencesNext = new AtomicBoolean();
 
   private final AtomicInteger frames = new AtomicInteger();
   private final int serverPort;
@@ -123,6 +131,12 @@ public final class CommitRelay implements AutoCloseable {
         String text = isWebSocket ? readFrame(in, raw) : readHead(in, raw);
         if (isDown) {
           return;
+        } else if (!isWebSocket) {
+          raw.reset();
+          raw.writeBytes(requests.apply(text).getBytes(StandardCharsets.ISO_8859_1));
+        }
+        if (text.startsWith("QWP1") && silencesNext.getAndSet(false)) {
+          in.transferTo(OutputStream.nullOutputStream());
         }
         if (text.startsWith("QWP1")
             && !text.contains("questdb_sf_")

@@ -4,16 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.apache.hadoop.conf.Configuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.function.Executable;
@@ -24,26 +22,21 @@ import org.questdbsf.exact.AppendKey;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.losses.CommitHistory;
-import org.questdbsf.spark.losses.LedgerFiles;
 import org.questdbsf.spark.store.SlotLogs;
 import org.questdbsf.spark.write.pool.LanePools;
 
 /** A table without keys behind a {@link CommitRelay}, and the checkpoint of a stream to it. */
 public abstract class ExactFixture extends WithTestServer {
-  private static final Configuration HADOOP = new Configuration();
-
-  private long millis = 1_767_225_600_000L;
   final String stream = UUID.randomUUID().toString();
   public final LanePools pools = new LanePools(EngineContext.shared(), SlotLogs::new);
   public CommitRelay relay;
-  @TempDir Path checkpoint;
+  Checkpoint checkpoint;
 
   @BeforeEach
-  void createTable() throws IOException {
+  void createTable(@TempDir Path folder) throws IOException {
     server.sql("CREATE TABLE " + table + " " + ExactWrite.COLUMNS);
     relay = new CommitRelay(server.port());
-    Files.createDirectories(checkpoint.resolve("offsets"));
-    Files.writeString(checkpoint.resolve("metadata"), "{}");
+    checkpoint = new Checkpoint(folder);
   }
 
   @AfterEach
@@ -64,9 +57,13 @@ public abstract class ExactFixture extends WithTestServer {
   }
 
   public ExactWrite write(long share, String... options) throws InterruptedException {
+    return new ExactWrite(target(share, options), ExactWrite.SCHEMA, Set.of());
+  }
+
+  ExactWrite.Target target(long share, String... options) {
     String[] all =
         Stream.concat(Stream.of("table", table), Stream.of(options)).toArray(String[]::new);
-    return new ExactWrite(pools, relay.addr(), share, all);
+    return new ExactWrite.Target(pools, relay.addr(), share, all);
   }
 
   public static List<Long> values(long from, long to) {
@@ -95,32 +92,20 @@ public abstract class ExactFixture extends WithTestServer {
     assertEquals(Stream.of(lists).flatMap(List::stream).sorted().toList(), stored);
   }
 
-  /** Plans a micro-batch, as Spark does before its first attempt. */
-  void plan(long batch, String offsets) throws IOException {
-    String head = "v1\n{\"batchTimestampMs\":%s}\n".formatted(++millis);
-    Files.writeString(checkpoint.resolve("offsets/" + batch), head + offsets);
-  }
-
-  /** Starts a run of the stream, whose first trigger begins now. */
-  CommitHistory newRun() throws IOException {
-    long began = ++millis;
-    return new CommitHistory(
-        new LedgerFiles(checkpoint.toString(), HADOOP), () -> Optional.of(began));
+  /** Removes rows as a DELETE does, by a rewrite. */
+  void delete(String condition) {
+    server.awaitApplied(table);
+    server.sql(
+        "CREATE TABLE kept AS (SELECT * FROM %s WHERE NOT (%s))".formatted(table, condition));
+    server.sql("TRUNCATE TABLE " + table);
+    server.sql("INSERT INTO %s SELECT * FROM kept".formatted(table));
+    server.sql("DROP TABLE kept");
   }
 
   long commit(ExactWrite write, CommitHistory run, long batch, AppendKey.Kind kind, long writer)
       throws InterruptedException {
     CommitHistory.Batch known = run.of(batch);
-    return write.commit(new AppendKey(kind, stream, batch, writer, known.input()), known.history());
-  }
-
-  /** The one alert in the checkpoint. */
-  Path alert() throws IOException {
-    try (Stream<Path> files = Files.list(checkpoint.resolve("questdb-sf"))) {
-      List<Path> alerts = files.filter(file -> file.toString().endsWith(".txt")).toList();
-      assertEquals(1, alerts.size(), alerts::toString);
-      return alerts.get(0);
-    }
+    return write.commit(known.key(kind, stream, writer), known.history());
   }
 
   public static SfException assertFails(ErrorCode code, Executable write) {

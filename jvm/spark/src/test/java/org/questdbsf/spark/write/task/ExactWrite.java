@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -19,6 +20,7 @@ import org.questdbsf.exact.StagedRows;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
@@ -42,36 +44,49 @@ public final class ExactWrite {
   public static final StructType SCHEMA = StructType.fromDDL("ts TIMESTAMP, who STRING, v LONG");
 
   private final LanePools pools;
+  private final StructType schema;
   private final LaneSettings settings;
   private final Holding holding;
   private final List<HeldOutput.Result> results = new ArrayList<>();
   private TaskReport report;
 
-  /** Takes the share of each task, and options in pairs. */
+  /** Where a write goes, with the share of each task, and options in pairs. */
+  public record Target(LanePools pools, String addr, long share, List<String> options) {
+    public Target(LanePools pools, String addr, long share, String... options) {
+      this(pools, addr, share, List.of(options));
+    }
+  }
+
   public ExactWrite(LanePools pools, String addr, long share, String... options)
       throws InterruptedException {
+    this(new Target(pools, addr, share, options), SCHEMA, Set.of());
+  }
+
+  ExactWrite(Target target, StructType schema, Set<String> varying) throws InterruptedException {
     Map<String, String> all =
         new HashMap<>(
             Map.of(
                 "addr",
-                addr,
+                target.addr,
                 "timestamp",
                 "ts",
                 "symbols",
                 "who",
                 "reconnect_initial_backoff_millis",
                 "1"));
-    for (int i = 0; i < options.length; i += 2) {
-      all.put(options[i], options[i + 1]);
+    for (int i = 0; i < target.options.size(); i += 2) {
+      all.put(target.options.get(i), target.options.get(i + 1));
     }
     if (all.containsKey("table_column")) {
       all.remove("symbols");
     }
-    this.pools = pools;
+    this.pools = target.pools;
+    this.schema = schema;
     this.settings =
-        new StartCheck(SfOptions.of(all), SCHEMA, false, UUID.randomUUID().toString())
+        new StartCheck(SfOptions.of(all), schema, false, UUID.randomUUID().toString())
             .run(RUNS.incrementAndGet(), null);
-    this.holding = new Holding(1000, share, StagedRows.newPrefix(pools.clock()), true);
+    this.holding =
+        new Holding(1000, target.share, StagedRows.newPrefix(pools.clock()), true, varying);
   }
 
   /** The row of a value. Equal values give identical rows. */
@@ -84,25 +99,29 @@ public final class ExactWrite {
 
   /** Runs a task that Spark accepts. */
   public ExactWrite task(List<Long> values) throws IOException {
-    results.add(attempt(results.size(), values));
+    return taskOfRows(values.stream().map(ExactWrite::row).toList());
+  }
+
+  ExactWrite taskOfRows(List<InternalRow> rows) throws IOException {
+    results.add(attempt(results.size(), rows));
     return this;
   }
 
   /** Runs an attempt whose result Spark ignores. */
   public ExactWrite lostTask(List<Long> values) throws IOException {
-    attempt(999, values);
+    attempt(999, values.stream().map(ExactWrite::row).toList());
     return this;
   }
 
-  private HeldOutput.Result attempt(int partition, List<Long> values) throws IOException {
+  private HeldOutput.Result attempt(int partition, List<InternalRow> rows) throws IOException {
     WriteTask task =
         WriteTask.current(
-            pools, settings, SCHEMA, partition, partition, WriteTask.NO_EPOCH, null, null);
-    UnsafeProjection asSparkHasIt = UnsafeProjection.create(SCHEMA);
+            pools, settings, schema, partition, partition, WriteTask.NO_EPOCH, null, null);
+    UnsafeProjection asSparkHasIt = UnsafeProjection.create(schema);
     try (SfDataWriter writer =
         SfWriterFactory.innermost(Features.ALL, task.with(holding), TaskIds.none())) {
-      for (long value : values) {
-        writer.write(asSparkHasIt.apply(row(value)));
+      for (InternalRow row : rows) {
+        writer.write(asSparkHasIt.apply(row));
       }
       writer.commit();
       return writer.held().orElseThrow();
@@ -110,7 +129,7 @@ public final class ExactWrite {
   }
 
   public void commit() throws InterruptedException {
-    commit(AppendKey.PLAIN, new BatchHistory(false, false, null));
+    commit(AppendKey.PLAIN, new BatchHistory());
   }
 
   /** Returns the rows that were skipped. */
@@ -127,7 +146,13 @@ public final class ExactWrite {
             () -> {});
     ExactAppend append =
         new ExactAppend(
-            sql, servers, settings.config().reconnectMaxDurationMillis(), key, history, rows);
+            sql,
+            servers,
+            settings.config().reconnectMaxDurationMillis(),
+            key,
+            history,
+            rows,
+            ExactWrites.durability(settings.options()));
     try (rows) {
       return append.run();
     } finally {

@@ -1,15 +1,12 @@
 package org.questdbsf.spark.write.task;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.questdbsf.exact.AppendKey.Kind.FOREACH_BATCH;
 import static org.questdbsf.exact.AppendKey.Kind.SINK;
 import static org.questdbsf.spark.write.task.ExactWrite.HELD;
 import static org.questdbsf.spark.write.task.ExactWrite.STAGED;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.AppendKey;
-import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.losses.CommitHistory;
 import org.questdbsf.spark.write.task.CommitRelay.Fault;
@@ -42,30 +38,17 @@ class RepeatedWritesTest extends ExactFixture {
   }
 
   private CommitHistory firstRun() throws IOException {
-    CommitHistory run = newRun();
-    plan(0, "a");
+    CommitHistory run = checkpoint.newRun();
+    checkpoint.plan(0, "a");
     return run;
-  }
-
-  private void delete(String condition) {
-    server.sql(
-        "CREATE TABLE kept AS (SELECT * FROM %s WHERE NOT (%s))".formatted(applied(), condition));
-    server.sql("TRUNCATE TABLE " + table);
-    server.sql("INSERT INTO %s SELECT * FROM kept".formatted(table));
-    server.sql("DROP TABLE kept");
-  }
-
-  private String applied() {
-    server.awaitApplied(table);
-    return table;
   }
 
   @Test
   void theLastBatchIsSkippedWhateverItsValuesAndTheNextIsStored() throws Exception {
     sink(firstRun(), 0, ROWS);
-    CommitHistory run = newRun();
+    CommitHistory run = checkpoint.newRun();
     assertEquals(OTHERS.size(), sink(run, 0, OTHERS));
-    plan(1, "b");
+    checkpoint.plan(1, "b");
     sink(run, 1, ROWS);
     assertRows(ROWS, ROWS);
     assertEquals(List.of(), temporaryTables(""));
@@ -76,7 +59,7 @@ class RepeatedWritesTest extends ExactFixture {
     ExactWrite first = write(HELD).task(ROWS);
     server.sql("TRUNCATE TABLE " + table);
     commit(first, firstRun(), 0, FOREACH_BATCH, 7);
-    assertEquals(OTHERS.size(), foreach(newRun(), 7, OTHERS));
+    assertEquals(OTHERS.size(), foreach(checkpoint.newRun(), 7, OTHERS));
     assertRows(ROWS);
   }
 
@@ -89,7 +72,7 @@ class RepeatedWritesTest extends ExactFixture {
     ExactWrite dying = write(share, "reconnect_max_duration_millis", "300").task(ROWS);
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> commit(dying, firstRun(), 0, SINK, 0));
     relay.down(false);
-    commit(write(share).task(ROWS), newRun(), 0, SINK, 0);
+    commit(write(share).task(ROWS), checkpoint.newRun(), 0, SINK, 0);
     relay.deliverDelayed();
     assertRows(ROWS, ROWS);
     assertEquals(List.of(), temporaryTables("append"));
@@ -104,10 +87,10 @@ class RepeatedWritesTest extends ExactFixture {
     insertCopies(ROWS);
     relay.down(false);
     for (int restart = 0; restart < 2; restart++) { // the first one has read the staging table
-      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 0, ROWS));
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(checkpoint.newRun(), 0, ROWS));
     }
-    Files.delete(alert());
-    sink(newRun(), 0, ROWS);
+    checkpoint.answer(/* skips= */ false);
+    sink(checkpoint.newRun(), 0, ROWS);
     relay.deliverDelayed();
     assertRows(ROWS, ROWS);
   }
@@ -117,73 +100,98 @@ class RepeatedWritesTest extends ExactFixture {
     insertCopies(OTHERS);
     sink(firstRun(), 0, ROWS);
     delete("v = 8");
-    CommitHistory skipping = newRun();
+    CommitHistory skipping = checkpoint.newRun();
     assertEquals(ROWS.size(), sink(skipping, 0, ROWS));
     assertEquals(List.of(), skipping.of(0).history().takeRestoredTables());
     delete("v < 5");
-    CommitHistory sending = newRun();
+    CommitHistory sending = checkpoint.newRun();
     assertEquals(0, sink(sending, 0, ROWS));
     assertEquals(List.of(Names.fold(table)), sending.of(0).history().takeRestoredTables());
     assertRows(ROWS, OTHERS.subList(0, 3));
   }
 
-  @Test
-  void partlyStoredBatchCannotBeSkipped() throws Exception {
-    sink(firstRun(), 0, ROWS);
-    delete("v = 3");
-    SfException error = assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 0, ROWS));
-    assertFalse(error.detail().contains("rename"), error::detail);
-    skipAlert();
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 0, ROWS));
-    Files.delete(alert());
-    sink(newRun(), 0, ROWS);
-    assertRows(ROWS, ROWS.subList(0, 3));
-  }
-
-  private void skipAlert() throws IOException {
-    Files.move(alert(), Path.of(alert().toString().replace(".txt", ".skip")));
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void rewoundOrCopiedCheckpointStopsUntilItsAlertIsDeleted(boolean isRewound) throws Exception {
-    CommitHistory run = firstRun();
-    sink(run, 0, ROWS);
-    plan(isRewound ? 1 : 0, "b");
-    if (isRewound) {
-      sink(run, 1, OTHERS);
-    }
+  void partlyStoredBatchIsLeftToTheUser(boolean skips) throws Exception {
+    sink(firstRun(), 0, ROWS);
+    delete("v = 3");
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(checkpoint.newRun(), 0, ROWS));
+    checkpoint.answer(skips);
+    sink(checkpoint.newRun(), 0, ROWS);
+    assertRows(skips ? List.of() : ROWS, ROWS.subList(0, 3));
+  }
+
+  @Test
+  void otherOffsetsStopTheStreamUntilItsAlertIsDeleted() throws Exception {
+    sink(firstRun(), 0, ROWS);
+    checkpoint.plan(0, "b");
     for (int restart = 0; restart < 2; restart++) {
-      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 0, ROWS));
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(checkpoint.newRun(), 0, ROWS));
     }
-    Files.delete(alert());
-    sink(newRun(), 0, ROWS);
-    assertEquals(ROWS.size(), sink(newRun(), 0, ROWS));
-    assertRows(ROWS, ROWS, isRewound ? OTHERS : List.of());
+    checkpoint.answer(/* skips= */ false);
+    sink(checkpoint.newRun(), 0, ROWS);
+    assertEquals(ROWS.size(), sink(checkpoint.newRun(), 0, ROWS));
+    assertRows(ROWS, ROWS);
+  }
+
+  /** Runs micro-batches of one row each from a number on, as a file source plans them. */
+  private void runFrom(long first, long... values) throws Exception {
+    CommitHistory run = checkpoint.newRun();
+    for (int i = 0; i < values.length; i++) {
+      checkpoint.plan(first + i, "file " + (first + i));
+      sink(run, first + i, List.of(values[i]));
+    }
+  }
+
+  @Test
+  void aRestoredCheckpointSkipsEachEqualBatch() throws Exception {
+    runFrom(0, 1, 2, 3);
+    runFrom(1, 2, 3, 4);
+    assertRows(values(1, 5));
+  }
+
+  @Test
+  void aSkipOfOtherRowsCoversOneBatch() throws Exception {
+    runFrom(0, 1, 2, 3);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> runFrom(1, 7));
+    checkpoint.answer(/* skips= */ true);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> runFrom(1, 7, 8));
+    assertRows(values(1, 4));
+  }
+
+  @Test
+  void sendingOtherRowsVoidsAllLaterBatches() throws Exception {
+    runFrom(0, 1, 2, 3);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> runFrom(0, 7));
+    checkpoint.answer(/* skips= */ false);
+    runFrom(0, 7);
+    runFrom(1, 8);
+    runFrom(2, 3);
+    assertRows(List.of(1L, 2L, 3L, 3L, 7L, 8L));
   }
 
   @Test
   void unfinishedBatchOfAnOlderReleaseIsSentIfNoneOfItsRowsIsThere() throws Exception {
     insertCopies(OTHERS);
-    plan(0, "a");
-    sink(newRun(), 0, ROWS);
+    checkpoint.plan(0, "a");
+    sink(checkpoint.newRun(), 0, ROWS);
     assertRows(ROWS, OTHERS);
   }
 
   @Test
   void unfinishedBatchOfAnOlderReleaseIsLeftToTheUserIfItsRowsAreThere() throws Exception {
     insertCopies(ROWS);
-    plan(0, "a");
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 0, ROWS));
-    skipAlert();
-    sink(newRun(), 0, ROWS);
+    checkpoint.plan(0, "a");
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(checkpoint.newRun(), 0, ROWS));
+    checkpoint.answer(/* skips= */ true);
+    sink(checkpoint.newRun(), 0, ROWS);
     assertRows(ROWS);
   }
 
   @Test
   void eachMarkerOfForeachBatchIsUsedOnce() throws Exception {
     foreach(firstRun(), 0, ROWS);
-    CommitHistory run = newRun();
+    CommitHistory run = checkpoint.newRun();
     commit(write(STAGED).task(List.of(3L, 1L)).task(List.of(2L, 1L)), run, 0, FOREACH_BATCH, 0);
     foreach(run, 0, List.of(9L));
     foreach(run, 0, ROWS);
@@ -195,7 +203,7 @@ class RepeatedWritesTest extends ExactFixture {
     CommitHistory first = firstRun();
     foreach(first, 0, ROWS);
     foreach(first, 7, ROWS);
-    CommitHistory second = newRun();
+    CommitHistory second = checkpoint.newRun();
     assertEquals(OTHERS.size(), foreach(second, 7, OTHERS));
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(second, 0, OTHERS));
     assertRows(ROWS, ROWS);
@@ -204,33 +212,32 @@ class RepeatedWritesTest extends ExactFixture {
   @Test
   void addingSenderIdDoesNotHideTheEarlierWrite() throws Exception {
     foreach(firstRun(), 0, ROWS);
-    assertEquals(ROWS.size(), foreach(newRun(), 7, ROWS));
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 7, OTHERS));
-    skipAlert();
-    foreach(newRun(), 7, OTHERS);
+    assertEquals(ROWS.size(), foreach(checkpoint.newRun(), 7, ROWS));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 7, OTHERS));
+    checkpoint.answer(/* skips= */ true);
+    foreach(checkpoint.newRun(), 7, OTHERS);
     assertRows(ROWS);
   }
 
   @Test
   void writeWithFewerOrMoreRowsIsNotSentOverTheStoredOnes() throws Exception {
     foreach(firstRun(), 0, ROWS);
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(1L, 2L)));
-    skipAlert();
-    foreach(newRun(), 0, List.of(1L, 2L));
-    SfException more =
-        assertFails(
-            ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(1L, 1L, 2L, 3L, 4L)));
-    assertFalse(more.detail().contains("rename"), more::detail);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 0, List.of(1L, 2L)));
+    assertFails(
+        ErrorCode.OUTCOME_UNKNOWN,
+        () -> foreach(checkpoint.newRun(), 0, List.of(1L, 1L, 2L, 3L, 4L)));
+    checkpoint.answer(/* skips= */ true);
+    foreach(checkpoint.newRun(), 0, List.of(1L, 2L));
     assertRows(ROWS);
   }
 
   @Test
   void writeWithOtherValuesAndAnotherCountIsLeftToTheUser() throws Exception {
     foreach(firstRun(), 0, ROWS);
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, List.of(9L)));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 0, List.of(9L)));
     assertRows(ROWS);
-    Files.delete(alert());
-    CommitHistory run = newRun();
+    checkpoint.answer(/* skips= */ false);
+    CommitHistory run = checkpoint.newRun();
     foreach(run, 0, List.of(9L));
     foreach(run, 0, List.of(7L, 8L));
     foreach(run, 0, ROWS);
@@ -240,64 +247,61 @@ class RepeatedWritesTest extends ExactFixture {
   @Test
   void renamedSenderIdDoesNotHideTheEarlierWrite() throws Exception {
     foreach(firstRun(), 7, ROWS);
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 8, ROWS));
-    skipAlert();
-    CommitHistory run = newRun();
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 8, ROWS));
+    checkpoint.answer(/* skips= */ true);
+    CommitHistory run = checkpoint.newRun();
     foreach(run, 8, ROWS);
     foreach(run, 9, OTHERS);
     assertRows(ROWS, OTHERS);
   }
 
   @Test
-  void namedWriteThatHasGrownCannotBeSkipped() throws Exception {
+  void namedWriteThatHasGrownIsSentOnceItsRowsAreGone() throws Exception {
     foreach(firstRun(), 7, List.of(1L, 2L));
-    SfException error = assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 7, ROWS));
-    assertFalse(error.detail().contains("rename"), error::detail);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 7, ROWS));
     delete("v < 100");
-    foreach(newRun(), 7, ROWS);
+    foreach(checkpoint.newRun(), 7, ROWS);
     assertRows(ROWS);
   }
 
   private void versioned(CommitHistory run, long batch) throws Exception {
     CommitHistory.Batch known = run.of(batch);
-    AppendKey plain = new AppendKey(FOREACH_BATCH, stream, batch, 0, known.input());
+    AppendKey plain = known.key(FOREACH_BATCH, stream, 0);
     run.writesUnmarked();
-    write(HELD)
-        .task(ROWS)
-        .commit(AppendKey.ofVersion(stream, batch), known.history().ofVersion(plain));
+    write(HELD).task(ROWS).commit(plain.withVersion(stream, batch), known.history());
   }
 
   @Test
   void addingAVersionDoesNotHideTheEarlierWrite() throws Exception {
     foreach(firstRun(), 0, ROWS);
     for (int restart = 0; restart < 2; restart++) {
-      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> versioned(newRun(), 0));
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> versioned(checkpoint.newRun(), 0));
     }
-    skipAlert();
-    versioned(newRun(), 0);
+    checkpoint.answer(/* skips= */ true);
+    versioned(checkpoint.newRun(), 0);
     assertRows(ROWS);
   }
 
   @Test
   void removingAVersionDoesNotHideTheEarlierWrite() throws Exception {
     versioned(firstRun(), 0);
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, ROWS));
-    skipAlert();
-    CommitHistory run = newRun();
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 0, ROWS));
+    checkpoint.answer(/* skips= */ true);
+    CommitHistory run = checkpoint.newRun();
     foreach(run, 0, ROWS);
-    plan(1, "b");
+    checkpoint.plan(1, "b");
     run.of(1);
-    commit(write(HELD).task(ROWS), newRun(), 1, FOREACH_BATCH, 0);
+    commit(write(HELD).task(ROWS), checkpoint.newRun(), 1, FOREACH_BATCH, 0);
     assertRows(ROWS, ROWS);
   }
 
   @Test
   void aDirectRunBetweenExactOnesIsNotRepeatedBlindly() throws Exception {
     sink(firstRun(), 0, OTHERS);
-    plan(1, "b");
-    newRun().writesDirectly();
+    checkpoint.plan(1, "b");
+    checkpoint.newRun().writesDirectly();
     insertCopies(ROWS.subList(0, 2));
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(newRun(), 1, ROWS));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(checkpoint.newRun(), 1, ROWS));
     assertRows(OTHERS, ROWS.subList(0, 2));
   }
 
@@ -306,9 +310,9 @@ class RepeatedWritesTest extends ExactFixture {
     CommitHistory first = firstRun();
     foreach(first, 0, ROWS);
     foreach(first, 0, ROWS);
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(newRun(), 0, OTHERS));
-    skipAlert();
-    CommitHistory last = newRun();
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(checkpoint.newRun(), 0, OTHERS));
+    checkpoint.answer(/* skips= */ true);
+    CommitHistory last = checkpoint.newRun();
     foreach(last, 0, OTHERS);
     foreach(last, 0, OTHERS);
     assertRows(ROWS, ROWS);
@@ -317,10 +321,10 @@ class RepeatedWritesTest extends ExactFixture {
   @Test
   void rewindIsNoticedAfterBatchWithoutRows() throws Exception {
     CommitHistory first = firstRun();
-    plan(1, "b");
-    plan(2, "c");
+    checkpoint.plan(1, "b");
+    checkpoint.plan(2, "c");
     sink(first, 2, ROWS);
-    CommitHistory rewound = newRun();
+    CommitHistory rewound = checkpoint.newRun();
     rewound.of(0);
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(rewound, 1, OTHERS));
   }
@@ -328,31 +332,14 @@ class RepeatedWritesTest extends ExactFixture {
   @Test
   void sharedSenderIdCostsNoRows() throws Exception {
     foreach(firstRun(), 7, ROWS);
-    CommitHistory second = newRun();
+    CommitHistory second = checkpoint.newRun();
     foreach(second, 7, OTHERS);
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> foreach(second, 7, ROWS));
-    Files.delete(alert());
-    CommitHistory third = newRun();
+    checkpoint.answer(/* skips= */ false);
+    CommitHistory third = checkpoint.newRun();
     foreach(third, 7, OTHERS);
     foreach(third, 7, ROWS);
     assertRows(ROWS, OTHERS);
-  }
-
-  @Test
-  void versionIsSkippedOnlyForTheSameRows() throws Exception {
-    BatchHistory none = new BatchHistory(false, false, null);
-    for (long version : List.of(2L, 2L, 1L)) {
-      write(HELD)
-          .task(ROWS)
-          .commit(AppendKey.ofVersion(stream, version), none.ofVersion(AppendKey.PLAIN));
-    }
-    assertFails(
-        ErrorCode.CONFIG_CONFLICT,
-        () ->
-            write(HELD)
-                .task(OTHERS)
-                .commit(AppendKey.ofVersion(stream, 2), none.ofVersion(AppendKey.PLAIN)));
-    assertRows(ROWS, ROWS);
   }
 
   /**
@@ -370,8 +357,8 @@ class RepeatedWritesTest extends ExactFixture {
     List<List<Long>> last = new ArrayList<>(steps);
     Collections.swap(last, random.nextInt(steps.size()), random.nextInt(steps.size()));
     last.add(random.nextInt(steps.size()), choices.get(random.nextInt(choices.size())));
-    while (!runFunction(newRun(), last)) {
-      Files.delete(alert());
+    while (!runFunction(checkpoint.newRun(), last)) {
+      checkpoint.answer(/* skips= */ false);
     }
     List<Long> missing = new ArrayList<>();
     last.subList(last.lastIndexOf(List.of()) + 1, last.size()).forEach(missing::addAll);

@@ -1,0 +1,175 @@
+package org.questdbsf.exact;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.exact.Marker.State;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.frame.FrameHash;
+import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.staged.server.TimeRanges;
+
+/**
+ * Finds out whether a table still has the rows of a marker. The WAL cannot tell a removal from an
+ * UPDATE or an insert, so this looks at the rows, and only at the timestamps of the write.
+ *
+ * @param givesUp whether the server has failed these queries too often
+ */
+record StoredRows(
+    StagingSql db, MarkerTables markers, HeldRows rows, BatchHistory history, boolean givesUp) {
+  private static final long DAY_MICROS = TimeUnit.DAYS.toMicros(1);
+  private static final int MOST_UPDATED_COLUMNS = 32;
+
+  /** How many of the rows the table has. */
+  enum Presence {
+    NONE("The table has none of them."),
+    SOME("The table has some of them, but not all."),
+    ALL("The table has equal rows for all of them, which another write may have stored."),
+    SIMILAR("The table has rows at their timestamps, which may be these or another write's."),
+    UNKNOWN("They cannot be compared with the table. If it is suspended, resume it and try again.");
+
+    final String sentence;
+
+    Presence(String sentence) {
+      this.sentence = sentence;
+    }
+  }
+
+  /** Looks for rows that an attempt may have stored without a marker. */
+  Presence withoutMarker(AppendKey key, Part part) throws SqlFailure, InterruptedException {
+    // The planned time is of the driver's clock, which may be ahead of the server's.
+    var since = new TimeSpan(Math.max(0, 1000 * key.planned() - DAY_MICROS), Long.MAX_VALUE);
+    TimeSpan times = part.times().isEmpty() ? since : part.times();
+    return presence(Marker.intent(key, 0, part, times, MarkerTables.UNKNOWN_COUNT), part);
+  }
+
+  Presence presence(Marker marker, Part part) throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(marker.table()).orElse(null);
+    boolean isSameTable = table != null && table.id() == marker.count().tableId();
+    if (table == null
+        || isSameTable && db.transactionCount(table.name()) <= marker.count().logged()) {
+      return Presence.NONE;
+    } else if (isSameTable && isOwnCommitOnRunningServer(marker)) {
+      return Presence.ALL;
+    } else if (givesUp
+        || marker.outline().times().isEmpty() && !marker.hasRowsOf(part)
+        || !Outcomes.awaitLogged(db, table.name())) {
+      return Presence.UNKNOWN;
+    }
+    table = db.require(marker.table());
+    boolean hasOwnTimes = !part.times().isEmpty() && marker.hasColumnOf(part, FrameHash.TIME);
+    TimeRanges times = ranges(hasOwnTimes ? part.times() : timesOf(marker));
+    TimeRanges kept = times.minus(expired(table));
+    if (kept.isEmpty() || !hasOwnTimes && !kept.equals(times)) {
+      return Presence.ALL; // the TTL would have removed them anyway
+    }
+    long count = db.counts().countVisibleNow(table, kept);
+    String time = table.designated().orElseThrow();
+    List<String> values =
+        table.columns().keySet().stream()
+            .filter(name -> !name.equals(time) && marker.hasColumnOf(part, Names.fold(name)))
+            .toList();
+    if (count == 0) {
+      return Presence.NONE;
+    } else if (!hasOwnTimes && (values.isEmpty() || part.rows() > RowMatches.SLICE_ROWS)) {
+      return count < marker.rows() ? Presence.SOME : Presence.ALL;
+    }
+    StagedRows staged = rows.stage(part);
+    TableDescription staging = staged.require(db);
+    var matches =
+        RowMatches.of(db, staged.verified(db, staging), staging, table, kept, count, hasOwnTimes);
+    Presence found = compare(marker, matches, matches.staged(values), count);
+    if (found == Presence.ALL && marker.state() == State.COMMITTED) {
+      db.drop(staging.name()); // now, because a write may have hundreds of tables
+    }
+    return found;
+  }
+
+  /** Only a crash loses rows by itself. Any other removal has come after this write. */
+  private boolean isOwnCommitOnRunningServer(Marker marker)
+      throws SqlFailure, InterruptedException {
+    return marker.state() == State.COMMITTED
+        && history.ownAttempts.contains(marker.attempt())
+        && marker.micros() > Outcomes.serverStart(db);
+  }
+
+  private Presence compare(Marker marker, RowMatches matches, List<String> values, long count)
+      throws SqlFailure, InterruptedException {
+    if (marker.state() != State.COMMITTED) {
+      long equal = matches.count(values, 0);
+      return equal == 0 ? Presence.NONE : equal < matches.rows() ? Presence.SOME : Presence.ALL;
+    }
+    List<Marker> others = markers.overlapping(marker, matches.times());
+    List<Marker> later = others.stream().filter(one -> one.micros() > marker.micros()).toList();
+    // Identical rows are removed together, so the copies that later writes explain are not ours.
+    List<Marker> twins =
+        later.stream()
+            .filter(one -> matches.hasOwnTimes() && one.hash() != 0 && one.hash() == marker.hash())
+            .toList();
+    long equal = matches.count(values, twins.size());
+    if (equal == matches.rows()) {
+      // A function that deletes and then writes may have stored these rows with other rows.
+      boolean hasRival =
+          later.stream()
+              .anyMatch(one -> history.ownAttempts.contains(one.attempt()) && !twins.contains(one));
+      return hasRival ? Presence.SIMILAR : Presence.ALL;
+    }
+    long placed = matches.count(List.of(), twins.size());
+    if (placed == 0 || equal == 0 && fillExactly(others, matches.times(), count)) {
+      return Presence.NONE;
+    }
+    boolean isAnyUpdated = values.size() < 2 || values.size() > MOST_UPDATED_COLUMNS;
+    for (int i = 0; i < values.size() && i < MOST_UPDATED_COLUMNS && values.size() > 1; i++) {
+      String updated = values.get(i);
+      List<String> intact = values.stream().filter(name -> !name.equals(updated)).toList();
+      long similar = matches.count(intact, 0);
+      if (similar == matches.rows() && others.isEmpty() && matches.count(intact, 1) == 0) {
+        return Presence.ALL; // each row is there once, and no other write explains it
+      }
+      isAnyUpdated |= similar > 0;
+    }
+    boolean areAllRemoved = placed < matches.rows() && !isAnyUpdated;
+    return equal > 0 ? Presence.SOME : areAllRemoved ? Presence.NONE : Presence.SIMILAR;
+  }
+
+  /** Whether other writes account for all rows that the table has at some times. */
+  private static boolean fillExactly(List<Marker> others, TimeRanges times, long count) {
+    return others.stream().allMatch(one -> times.covers(ranges(timesOf(one))))
+        && others.stream().mapToLong(Marker::rows).sum() == count;
+  }
+
+  /** The server has set its timestamps before it committed the marker. */
+  private static TimeSpan timesOf(Marker marker) {
+    TimeSpan times = marker.outline().times();
+    boolean isOpen = times.isEmpty() || times.newestMicros() == Long.MAX_VALUE;
+    return new TimeSpan(
+        times.isEmpty() ? Math.max(0, marker.micros() - DAY_MICROS) : times.oldestMicros(),
+        !isOpen
+            ? times.newestMicros()
+            : marker.state() == State.COMMITTED ? marker.micros() : Long.MAX_VALUE);
+  }
+
+  static TimeRanges ranges(TimeSpan times) {
+    return TimeRanges.of(times.oldest(), times.newest().plus(1, ChronoUnit.MICROS));
+  }
+
+  /** A TTL counts from the newest row, or from the clock if that is earlier. */
+  private TimeRanges expired(TableDescription table) throws SqlFailure, InterruptedException {
+    Instant newest =
+        table.ttl().isEmpty() ? null : db.counts().newest(table, TimeRanges.all()).orElse(null);
+    if (newest == null) {
+      return TimeRanges.none();
+    }
+    Instant now = Instant.EPOCH.plus(db.nowMicros(), ChronoUnit.MICROS);
+    return TimeRanges.before(
+        (now.isBefore(newest) ? now : newest)
+            .atZone(ZoneOffset.UTC)
+            .minus(table.retention().value(), table.ttlUnit())
+            .toInstant());
+  }
+}
