@@ -139,6 +139,23 @@ _EXACTLY_ONCE = (
         keyed=False,
     ),
     Cure(
+        "a version in an upsert",
+        "batch foreachBatch",
+        CONFLICT,
+        [reading(r"(\w+) and (\w+) cannot be used with table .* Remove them", removes_version)],
+        VERSION,
+        table=[],
+    ),
+    Cure(
+        "linger in an exact write",
+        "stream batch",
+        CONFLICT,
+        [removes(r"Remove (linger_millis)")],
+        {"linger_millis": "100"},
+        table=[],
+        keyed=False,
+    ),
+    Cure(
         "once in an overwrite",
         "foreachBatch",
         CONFLICT,

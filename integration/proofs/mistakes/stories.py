@@ -259,6 +259,27 @@ def _merge_with_schema_evolution(scene: Scene) -> str:
     return str(caught.value)
 
 
+def _version_in_update(scene: Scene) -> str:
+    scene.sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, id)")
+    change = f"SET v = v + 4 WHERE {SECOND_DAY} AND id = 0 AND v < 5"
+    with pytest.raises(Exception, match="remove the two options") as of_options:
+        scene.spark.sql(f"UPDATE {scene.name} WITH (txnAppId = 'a', txnVersion = 1) {change}")
+    settings = [f"spark.databricks.delta.write.{key}" for key in ("txnAppId", "txnVersion")]
+    try:
+        for setting in settings:
+            scene.spark.conf.set(setting, "1")
+        with pytest.raises(Exception, match=f"unset {settings[1]}") as of_session:
+            scene.spark.sql(f"UPDATE {scene.name} {change}")
+        scene.spark.conf.unset(settings[1])
+        for _ in range(2):
+            scene.spark.sql(f"UPDATE {scene.name} {change}")
+    finally:
+        for setting in settings:
+            scene.spark.conf.unset(setting)
+    scene.assert_days(2, 6, 2, 2, 2, 2)
+    return f"{of_options.value} {of_session.value}"
+
+
 ALL: dict[str, Callable[[Scene], str]] = {
     "preactions": _replaces_second_day("preactions", f"DELETE FROM t WHERE {SECOND_DAY}", "append"),
     "datePartition": _replaces_second_day("datePartition", "20260102", "overwrite"),
@@ -271,6 +292,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "MongoDB's retention": _retention,
     "days that a dynamic overwrite keeps": _kept_days,
     "a merge with schema evolution": _merge_with_schema_evolution,
+    "a version in an update": _version_in_update,
     **partitioning.ALL,
     "a stopped view": _stopped_view,
     "a view whose types have changed": _view_of_other_types,

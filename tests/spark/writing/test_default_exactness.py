@@ -74,7 +74,10 @@ def test_a_version_covers_the_save_that_creates_its_table(spark, server, table, 
     for _ in range(2):
         rows = session.range(0, 3, 1, 1).selectExpr(*columns).write.options(**options)
         rows.saveAsTable(f"{catalog}.{table}", mode="append", timestamp="ts")
-    server.assert_count(table, 3)
+    for version in (2, 2) if source == "session" else ():
+        session.conf.set("spark.databricks.delta.write.txnVersion", version)
+        session.sql(f"INSERT INTO {catalog}.{table} SELECT timestamp_seconds(9), 9, uuid(), now()")
+    server.assert_count(table, 4 if source == "session" else 3)
 
 
 def test_an_upsert_ignores_the_sessions_version_and_an_update_rejects_it(spark, server, table):

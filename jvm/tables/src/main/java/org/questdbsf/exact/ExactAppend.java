@@ -43,8 +43,11 @@ public final class ExactAppend {
   /** How long an interrupted write waits for the answer to its commit. */
   private static final long GRACE_MILLIS = 5_000;
 
-  /** After so many error responses, the rows of a marker are no longer looked for. */
-  private static final int MOST_FAILURES = 3;
+  /**
+   * After so many queries have timed out, a marker's rows are no longer looked for. After twice as
+   * many, the write fails.
+   */
+  private static final int MOST_TIMEOUTS = 3;
 
   /** Two runs that have met each other pause for different times, up to this one. */
   private static final long BACK_OFF_MILLIS = 500;
@@ -64,7 +67,7 @@ public final class ExactAppend {
   private boolean isStaged;
   private boolean hasLookedBack;
   private int refusals;
-  private int failures;
+  private int timeouts;
   private long skippedRows; // an earlier write has stored them
   private final Set<Long> settled = new HashSet<>(); // the attempts of other runs
   private MarkerTables markers; // of the last turn
@@ -162,7 +165,7 @@ public final class ExactAppend {
         }
       } catch (SqlFailure e) {
         failing = failing != null ? failing : Wait.every(clock, POLL_MILLIS).atMost(timeoutMillis);
-        failures += e.httpStatus() == 0 ? 0 : 1;
+        timeouts += e.isTimeout() ? 1 : 0;
         requireHope(e, failing);
         rows.waiting(e);
         failing.pause();
@@ -186,7 +189,7 @@ public final class ExactAppend {
 
   private void requireHope(SqlFailure e, Wait failing) {
     MarkerTables.requireAllowed(tables(), e);
-    if (e.isStatementError()) {
+    if (e.isStatementError() || timeouts >= 2 * MOST_TIMEOUTS) {
       throw new SfException(
           ErrorCode.SERVER_REJECTED,
           "Cannot commit the write to %s: %s.".formatted(tables(), e.describe()),
@@ -218,7 +221,7 @@ public final class ExactAppend {
       new SplitTransaction(db, key).rejectIfSplit(intents, verdictAt);
     }
     Outcomes outcomes = new Outcomes(db, markers, key);
-    var stored = new StoredRows(db, markers, rows, history, failures >= MOST_FAILURES);
+    var stored = new StoredRows(db, markers, rows, history, timeouts >= MOST_TIMEOUTS);
     var repeats = new Repeats(markers, stored, key, history);
     lookBack(db, outcomes, repeats);
     if (turn.last() != null && turn.last().number() > settledCommits) {
@@ -299,6 +302,9 @@ public final class ExactAppend {
    */
   private List<Marker> intents(List<Part> parts, TimeSpan ofServer)
       throws SqlFailure, InterruptedException {
+    if (key.kind() == AppendKey.Kind.VERSION) { // a rerun learns more from an exact position
+      parts.forEach(part -> markers.forgetCount(part.table()));
+    }
     Map<String, StatementCount> counts = markers.counts(parts.stream().map(Part::table).toList());
     long attempt = UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
     history.ownAttempts.add(attempt);

@@ -1,6 +1,7 @@
 package org.questdbsf.exact;
 
 import java.util.List;
+import java.util.Optional;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -29,6 +30,9 @@ public interface HeldRows {
 
   /** Sends a part's rows to its staging table, unless they are there, and waits for their OKs. */
   StagedRows stage(Part part) throws InterruptedException;
+
+  /** Forgets and returns a part's staged rows, if it has any and they can be staged again. */
+  Optional<StagedRows> unstage(Part part);
 
   /** Creates a part's table if the write may, and checks it, if a server answers. */
   void checkTable(Part part) throws InterruptedException;

@@ -250,9 +250,9 @@ public final class MarkerTables {
     }
   }
 
-  /** Drops the {@link Leftovers} that the last listing has shown. */
+  /** Drops the outdated {@link TemporaryTables} that the last listing has shown. */
   void dropLeftovers() throws InterruptedException {
-    Leftovers.drop(db.withoutRetries(), known.listed.getAndSet(Set.of()));
+    TemporaryTables.drop(db.withoutRetries(), known.listed.getAndSet(Set.of()));
   }
 
   private String begun() {
@@ -469,7 +469,7 @@ public final class MarkerTables {
   /** Makes every commit that is on its way fail. Other writers may do so at the same time. */
   void fence() throws SqlFailure, InterruptedException {
     for (Wait wait = db.newWait().atMost(FENCE_MILLIS); ; wait.pause()) {
-      String renamed = Leftovers.newName("fenced", db.clock()) + "_of" + prepared.suffix;
+      String renamed = TemporaryTables.newName("fenced", db.clock()) + "_of" + prepared.suffix;
       try {
         create(begun());
         db.rows(statement("RENAME TABLE %s TO %s", begun(), renamed));

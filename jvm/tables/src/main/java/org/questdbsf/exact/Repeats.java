@@ -121,13 +121,13 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
     if (other != null && key.kind() == Kind.VERSION && history.alerts == null) {
       throw new SfException(
           ErrorCode.CONFIG_CONFLICT,
-          "txnVersion=%s of this txnAppId was already used for other rows in table '%s' (%s then, %s now). No row was stored. If these are new rows, use a new txnVersion. If this is a rerun, its input has changed, or it has a value that varies, such as a time from the driver's clock. Compute such a value with current_timestamp()."
+          "txnVersion=%s of this txnAppId was already used for other rows in table '%s' (%s then, %s now). No row was stored. If these are new rows, use a new txnVersion. If this is a rerun, its input has changed, or it has a value that varies, such as a time from the driver's clock. Compute such a value with current_timestamp(), in a column of its own."
               .formatted(key.batch(), part.table(), other.rows(), part.rows()));
     } else if (other != null && stored.presence(other, part) != Presence.NONE) {
       // One answer serves all writes of other sizes, because a loop may have many.
       String ofTable = "%s-%x".formatted(key.batch(), FrameHash.of(part.table()));
       String problem =
-          "%s has %s rows for table '%s'. An earlier attempt has stored a write of %s rows with other values. That may be this write, if the code or a joined table has changed, or if its values vary. In foreachBatch, a sender_id of its own identifies each later write."
+          "%s has %s rows for table '%s'. An earlier attempt has stored a write of %s rows with other values. That may be this write, if the code, a joined table or the checkpoint has changed, or if its values vary. In foreachBatch, a sender_id of its own identifies each later write."
               .formatted(key.describe(), part.rows(), part.table(), other.rows());
       return userSkips(other == sameSize ? alertName(part) : ofTable, problem)
           && history.used.add(other.id());
@@ -164,6 +164,7 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
             : "an attempt was interrupted while the server committed it";
     if (found == Presence.ALL && isCommitted
         || found != Presence.NONE && userSkips(part, cause, found)) {
+      stored.release(part);
       return true;
     }
     markers.record(key, marker.as(State.VOID));

@@ -53,7 +53,7 @@ public record StagedRows(
 
   /** The start of the names of one write's staging tables. */
   public static String newPrefix(Clock clock) {
-    return Leftovers.newName("append", clock);
+    return TemporaryTables.newName("append", clock);
   }
 
   /** The staging table of one table of a write. */

@@ -18,17 +18,17 @@ import org.questdbsf.staged.server.TimeRanges;
  * Finds out whether a table still has the rows of a marker. The WAL cannot tell a removal from an
  * UPDATE or an insert, so this looks at the rows, and only at the timestamps of the write.
  *
- * @param givesUp whether the server has failed these queries too often
+ * @param givesUp whether these queries have timed out too often
  */
 record StoredRows(
     StagingSql db, MarkerTables markers, HeldRows rows, BatchHistory history, boolean givesUp) {
   private static final long DAY_MICROS = TimeUnit.DAYS.toMicros(1);
-  private static final int MOST_UPDATED_COLUMNS = 32;
+  private static final int MOST_COLUMNS = 32;
 
   /** How many of the rows the table has. */
   enum Presence {
     NONE("The table has none of them."),
-    SOME("The table has some of them, but not all."),
+    SOME("The table has equal rows for some of them. The others are missing or changed."),
     ALL("The table has equal rows for all of them, which another write may have stored."),
     SIMILAR("The table has rows at their timestamps, which may be these or another write's."),
     UNKNOWN("They cannot be compared with the table. If it is suspended, resume it and try again.");
@@ -50,18 +50,25 @@ record StoredRows(
 
   Presence presence(Marker marker, Part part) throws SqlFailure, InterruptedException {
     TableDescription table = db.find(marker.table()).orElse(null);
-    boolean isSameTable = table != null && table.id() == marker.count().tableId();
-    if (table == null
-        || isSameTable && db.transactionCount(table.name()) <= marker.count().logged()) {
+    if (table == null) {
       return Presence.NONE;
-    } else if (isSameTable && isOwnCommitOnRunningServer(marker)) {
+    }
+    boolean isSameTable = table.id() == marker.count().tableId();
+    boolean isLogged = !isSameTable || db.transactionCount(table.name()) > marker.count().logged();
+    if (isSameTable && isLogged && isOwnCommitOnRunningServer(marker)) {
       return Presence.ALL;
     } else if (givesUp
         || marker.outline().times().isEmpty() && !marker.hasRowsOf(part)
         || !Outcomes.awaitLogged(db, table.name())) {
       return Presence.UNKNOWN;
     }
-    table = db.require(marker.table());
+    // A WAL that lacks the transaction has lost it, or has been reset and has kept the rows.
+    Presence found = look(isLogged ? marker : marker.as(State.BEGUN), part);
+    return found == Presence.ALL && !isLogged ? Presence.SIMILAR : found;
+  }
+
+  private Presence look(Marker marker, Part part) throws SqlFailure, InterruptedException {
+    TableDescription table = db.require(marker.table());
     boolean hasOwnTimes = !part.times().isEmpty() && marker.hasColumnOf(part, FrameHash.TIME);
     TimeRanges times = ranges(hasOwnTimes ? part.times() : timesOf(marker));
     TimeRanges kept = times.minus(expired(table));
@@ -83,11 +90,14 @@ record StoredRows(
     TableDescription staging = staged.require(db);
     var matches =
         RowMatches.of(db, staged.verified(db, staging), staging, table, kept, count, hasOwnTimes);
-    Presence found = compare(marker, matches, matches.staged(values), count);
-    if (found == Presence.ALL && marker.state() == State.COMMITTED) {
-      db.drop(staging.name()); // now, because a write may have hundreds of tables
+    return compare(marker, part, matches, matches.staged(values));
+  }
+
+  /** Drops what a look has staged for a stored part. A write may have hundreds of tables. */
+  void release(Part part) throws SqlFailure, InterruptedException {
+    for (StagedRows staged : rows.unstage(part).stream().toList()) {
+      db.drop(staged.stem());
     }
-    return found;
   }
 
   /** Only a crash loses rows by itself. Any other removal has come after this write. */
@@ -98,7 +108,7 @@ record StoredRows(
         && marker.micros() > Outcomes.serverStart(db);
   }
 
-  private Presence compare(Marker marker, RowMatches matches, List<String> values, long count)
+  private Presence compare(Marker marker, Part part, RowMatches matches, List<String> values)
       throws SqlFailure, InterruptedException {
     if (marker.state() != State.COMMITTED) {
       long equal = matches.count(values, 0);
@@ -106,10 +116,12 @@ record StoredRows(
     }
     List<Marker> others = markers.overlapping(marker, matches.times());
     List<Marker> later = others.stream().filter(one -> one.micros() > marker.micros()).toList();
-    // Identical rows are removed together, so the copies that later writes explain are not ours.
+    // Equal rows that a later write explains are not evidence of these.
     List<Marker> twins =
         later.stream()
-            .filter(one -> matches.hasOwnTimes() && one.hash() != 0 && one.hash() == marker.hash())
+            .filter(one -> one.hash() != 0 && matches.hasOwnTimes())
+            .filter(one -> one.hasColumnOf(part, FrameHash.TIME))
+            .filter(one -> values.stream().allMatch(v -> one.hasColumnOf(part, Names.fold(v))))
             .toList();
     long equal = matches.count(values, twins.size());
     if (equal == matches.rows()) {
@@ -120,27 +132,48 @@ record StoredRows(
       return hasRival ? Presence.SIMILAR : Presence.ALL;
     }
     long placed = matches.count(List.of(), twins.size());
-    if (placed == 0 || equal == 0 && fillExactly(others, matches.times(), count)) {
-      return Presence.NONE;
+    if (placed == 0) { // only identical rows cannot have been removed in place of these
+      boolean isCertain = twins.stream().allMatch(one -> one.hash() == marker.hash());
+      return isCertain || matches.count(List.of(), 0) == 0 ? Presence.NONE : Presence.SIMILAR;
     }
-    boolean isAnyUpdated = values.size() < 2 || values.size() > MOST_UPDATED_COLUMNS;
-    for (int i = 0; i < values.size() && i < MOST_UPDATED_COLUMNS && values.size() > 1; i++) {
-      String updated = values.get(i);
-      List<String> intact = values.stream().filter(name -> !name.equals(updated)).toList();
-      long similar = matches.count(intact, 0);
-      if (similar == matches.rows() && others.isEmpty() && matches.count(intact, 1) == 0) {
-        return Presence.ALL; // each row is there once, and no other write explains it
-      }
-      isAnyUpdated |= similar > 0;
-    }
-    boolean areAllRemoved = placed < matches.rows() && !isAnyUpdated;
-    return equal > 0 ? Presence.SOME : areAllRemoved ? Presence.NONE : Presence.SIMILAR;
+    return changed(marker, matches, values, others, equal, placed);
   }
 
-  /** Whether other writes account for all rows that the table has at some times. */
-  private static boolean fillExactly(List<Marker> others, TimeRanges times, long count) {
-    return others.stream().allMatch(one -> times.covers(ranges(timesOf(one))))
-        && others.stream().mapToLong(Marker::rows).sum() == count;
+  /**
+   * Judges rows that are at the write's timestamps, but not with its values. An UPDATE leaves such
+   * rows, and so does a removal beside another writer. Without evidence, neither is assumed.
+   */
+  private Presence changed(
+      Marker marker,
+      RowMatches matches,
+      List<String> values,
+      List<Marker> others,
+      long equal,
+      long placed)
+      throws SqlFailure, InterruptedException {
+    TimeRanges all = matches.times();
+    for (Marker other : others) {
+      all = all.or(ranges(timesOf(other)));
+    }
+    long unexplained =
+        db.counts().countVisibleNow(matches.target(), all.hull())
+            - others.stream().mapToLong(Marker::rows).sum();
+    // One transaction cannot both remove rows and put others in their place.
+    boolean hasOneChange =
+        matches.target().id() == marker.count().tableId()
+            && db.transactionCount(matches.target().name()) == marker.count().logged() + 2;
+    if (placed == matches.rows() && unexplained >= placed && (equal > 0 || hasOneChange)) {
+      return Presence.ALL;
+    } else if (equal > 0) {
+      return Presence.SOME;
+    }
+    int differing = 0;
+    List<String> some = values.stream().limit(unexplained == 0 ? MOST_COLUMNS : 0).toList();
+    for (String column : some) {
+      differing += matches.count(List.of(column), 0) < placed ? 1 : 0;
+    }
+    // Other appends account for every row, and those rows hardly resemble these.
+    return differing > Math.max(1, some.size() / 2) ? Presence.NONE : Presence.SIMILAR;
   }
 
   /** The server has set its timestamps before it committed the marker. */

@@ -14,7 +14,8 @@
  * neither can decide is left to the user, through {@code Alerts}.
  *
  * <p>{@code SplitTransaction} looks for rows that an attempt without a commit has left in a renamed
- * table. {@code Durability} waits for the disk, and {@code Leftovers} drops what dead writes leave.
+ * table. {@code Durability} waits for the disk, and {@code TemporaryTables} drops what dead writes
+ * leave.
  *
  * <p>{@code VersionAppend} commits the held rows of a write with {@code version_column}.
  *

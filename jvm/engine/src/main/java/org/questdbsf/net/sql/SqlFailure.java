@@ -1,5 +1,6 @@
 package org.questdbsf.net.sql;
 
+import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -16,6 +17,7 @@ import org.questdbsf.runtime.StandIns;
  * classified by HTTP status and message prefix; the rest contains user-defined names.
  */
 public final class SqlFailure extends Exception implements CauseKind.Carrier {
+  private static final String TIMEOUT = "timeout, query aborted";
   private static final long serialVersionUID = 1L;
 
   /** Follows a refusal that is retried only because its words are on neither list below. */
@@ -56,7 +58,7 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
           "resource is busy",
           "sun.misc.Unsafe.", // out of memory
           "table busy",
-          "timeout, query aborted");
+          TIMEOUT);
 
   private static final List<String> BUSY =
       List.of("Resource Group admission", "could not lock", "resource is busy", "table busy");
@@ -230,6 +232,11 @@ public final class SqlFailure extends Exception implements CauseKind.Carrier {
         && (ofLookup
             ? LASTING.stream().anyMatch(reason()::startsWith)
             : TRANSIENT.stream().noneMatch(reason()::startsWith));
+  }
+
+  /** Whether the statement has taken too long for the server, or for a proxy. */
+  public boolean isTimeout() {
+    return httpStatus == HttpURLConnection.HTTP_GATEWAY_TIMEOUT || reason().startsWith(TIMEOUT);
   }
 
   /** Whether a busy server has refused to begin the statement, so that a retry costs it little. */

@@ -4,7 +4,6 @@ import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -33,7 +32,7 @@ public record FrameHash(long all, long stable, SortedMap<String, Long> columns)
   public static final String TIME = "";
 
   private static final Set<QwpType> FLOATING =
-      EnumSet.of(QwpType.FLOAT, QwpType.DOUBLE, QwpType.DOUBLE_ARRAY);
+      Set.of(QwpType.FLOAT, QwpType.DOUBLE, QwpType.DOUBLE_ARRAY);
 
   public FrameHash plus(FrameHash other) {
     SortedMap<String, Long> sums = new TreeMap<>(columns);

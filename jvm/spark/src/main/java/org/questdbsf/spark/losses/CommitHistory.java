@@ -9,7 +9,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.exact.Alerts;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
-import org.questdbsf.exact.Leftovers;
+import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.slf4j.Logger;
 
@@ -128,7 +128,7 @@ public final class CommitHistory {
     long since = loadSince().orElseGet(() -> saveSince(began));
     isEndless = since == Long.MAX_VALUE;
     return plannedAt < began
-        && (plannedAt < since || began - plannedAt > Leftovers.RETENTION.toMillis());
+        && (plannedAt < since || began - plannedAt > TemporaryTables.RETENTION.toMillis());
   }
 
   private Optional<Long> loadSince() {

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.query;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.catalyst.expressions.Alias;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
@@ -17,6 +19,7 @@ import org.apache.spark.sql.catalyst.plans.logical.CTERelationDef;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationRef;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.execution.LogicalRDD;
+import org.apache.spark.sql.types.StructType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Trees;
 
@@ -63,6 +66,7 @@ public final class Randomness {
   private final Map<String, Kind> byName = new HashMap<>();
   private final Set<Long> ofClock = new HashSet<>(); // attributes that read the write's own clock
   private final Set<String> namesOfClock = new HashSet<>();
+  private final List<Boolean> variesByPosition = new ArrayList<>();
   private boolean filtersByChance;
 
   /**
@@ -84,6 +88,7 @@ public final class Randomness {
     }
     for (Attribute column : Trees.output(query)) {
       byName.put(column.name(), kindOf(column));
+      variesByPosition.add(kindOf(column).varies() || readsClock(column));
       if (!query.isStreaming() && readsClock(column)) {
         namesOfClock.add(column.name());
       }
@@ -95,11 +100,15 @@ public final class Randomness {
     return byName.getOrDefault(name, Kind.STABLE);
   }
 
-  /** The columns that come from the clock or a random function, in lower case. */
-  public Set<String> varying() {
-    return byName.keySet().stream()
-        .filter(name -> ofColumn(name).varies() || readsClock(name))
-        .map(Names::fold)
+  /**
+   * The columns that come from the clock or a random function, in lower case.
+   *
+   * @param written has the names under which the query's columns are written
+   */
+  public Set<String> varying(StructType written) {
+    return IntStream.range(0, Math.min(written.size(), variesByPosition.size()))
+        .filter(variesByPosition::get)
+        .mapToObj(at -> Names.fold(written.fields()[at].name()))
         .collect(Collectors.toSet());
   }
 
@@ -134,6 +143,8 @@ public final class Randomness {
       definitions.put(definition.id(), node);
     } else if (node instanceof CTERelationRef use && definitions.containsKey(use.cteId())) {
       inherit(node, List.of(definitions.get(use.cteId())));
+    } else if (node.nodeName().equals("ResolvedInlineTable")) {
+      traceValues(node);
     } else if (node.nodeName().endsWith("Union")) {
       inherit(node, Trees.children(node));
     } else {
@@ -154,6 +165,17 @@ public final class Randomness {
         }
       }
       byId.put(columns.get(i).exprId().id(), kind);
+    }
+  }
+
+  /** The expressions of VALUES are its cells, row by row, and then its columns. */
+  private void traceValues(LogicalPlan node) {
+    List<Attribute> columns = Trees.output(node);
+    List<Expression> cells = Trees.expressions(node);
+    for (int i = 0; i < cells.size(); i++) {
+      if (readsClock(cells.get(i))) {
+        ofClock.add(columns.get(i % columns.size()).exprId().id());
+      }
     }
   }
 

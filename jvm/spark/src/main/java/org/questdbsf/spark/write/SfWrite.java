@@ -8,7 +8,6 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
-import org.questdbsf.spark.query.Randomness;
 import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.staged.StagedRun;
@@ -82,7 +81,13 @@ public final class SfWrite implements SinkWrite {
               staging.schemaToFillIds(),
               staging.run(),
               arrangement,
-              () -> request.plan().randomness().get().map(Randomness::varying).orElse(Set.of()),
+              () ->
+                  request
+                      .plan()
+                      .randomness()
+                      .get()
+                      .map(plan -> plan.varying(request.schema()))
+                      .orElse(Set.of()),
               afterCommit);
     }
     return batch;

@@ -161,6 +161,11 @@ public final class DriverRows implements HeldRows, AutoCloseable {
     return staged.get(part.table());
   }
 
+  @Override
+  public Optional<StagedRows> unstage(Part part) {
+    return fitTransaction() ? Optional.ofNullable(staged.remove(part.table())) : Optional.empty();
+  }
+
   /** Uses a lane of its own, because the first has a transaction. Returns the dropped rows. */
   private long stageHeld(String table, Map<Long, Long> accepted) throws InterruptedException {
     List<HeldFrame> ofTable = held.stream().filter(frame -> frame.table().equals(table)).toList();

@@ -211,9 +211,8 @@ public final class ExactCommit {
       if (skipped > 0 && key.kind() == AppendKey.Kind.VERSION) {
         WarningLog.status(
             LOG,
-            "{} was skipped, because an earlier run has stored its {} rows in {}.",
+            "{} was skipped, because an earlier run has stored its rows in {}.",
             key.describe(),
-            skipped,
             run.options().target());
       } else if (skipped > 0) {
         LOG.info(

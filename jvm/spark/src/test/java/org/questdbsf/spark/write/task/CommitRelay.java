@@ -14,6 +14,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -45,6 +46,9 @@ public final class CommitRelay implements AutoCloseable {
 
   /** Whether the next connection that sends a marker gets no answer any more. */
   public final AtomicBoolean silencesNext = new AtomicBoolean();
+
+  /** The HTTP requests that get the status 504. */
+  public volatile Predicate<String> timesOut = request -> false;
 
   private final AtomicInteger frames = new AtomicInteger();
   private final int serverPort;
@@ -131,6 +135,10 @@ public final class CommitRelay implements AutoCloseable {
         String text = isWebSocket ? readFrame(in, raw) : readHead(in, raw);
         if (isDown) {
           return;
+        } else if (!isWebSocket && timesOut.test(text)) {
+          String answer = "HTTP/1.1 504 Gateway Timeout\r\nContent-Length: 0\r\n\r\n";
+          client.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
+          continue;
         } else if (!isWebSocket) {
           raw.reset();
           raw.writeBytes(requests.apply(text).getBytes(StandardCharsets.ISO_8859_1));

@@ -110,7 +110,14 @@ class RepeatHistoriesTest {
         files.subList(Math.max(0, files.size() - 2), files.size()).clear();
         runStream(files.size(), true);
       }
-      case 11 -> server.sql("UPDATE t SET v = v + 7 WHERE who = '%s'".formatted(any.shop()));
+      case 11 -> {
+        int rows = 1 + random.nextInt(Load.ROWS);
+        server.sql(
+            "UPDATE t SET v = v + 7 WHERE who = '%s' AND item < %s".formatted(any.shop(), rows));
+        if (rows == Load.ROWS) { // beside a feed, another writer's rows could look the same
+          disturbed.add(any);
+        }
+      }
       case 12, 13 -> {
         server.sql(any.drop("t", 2));
         model.remove(any.shop());
@@ -160,9 +167,9 @@ class RepeatHistoriesTest {
     try {
       load.into(target())
           .commit(AppendKey.PLAIN.withVersion(application, load.day()), new BatchHistory());
-    } catch (SfException e) { // only with half of its rows, which the user keeps
+    } catch (SfException e) { // the user keeps the table as it is
       assertEquals(ErrorCode.OUTCOME_UNKNOWN, e.code(), e::getMessage);
-      assertEquals(Load.ROWS / 2, model.get(load.shop()), e::getMessage);
+      assertTrue(disturbed.contains(load) && model.containsKey(load.shop()), e::getMessage);
     }
     model.putIfAbsent(load.shop(), Load.ROWS);
   }

@@ -92,19 +92,19 @@ class VersionedWritesTest extends ExactFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"v = -v", "who = 'a' WHERE false", "v = 0 WHERE item = 1", "loaded = 0"})
+  @ValueSource(
+      strings = {"v = -v", "v = 0, item = 9", "v = 0, item = 9 WHERE item = 1", "loaded = 0"})
   void updatedRowsCountAsStored(String change) throws Exception {
+    run(B, 2);
     run(A, 1);
-    run(LATER, 2);
     server.sql("UPDATE %s SET %s".formatted(table, change));
     assertEquals(Load.ROWS, run(A, 1));
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {10, 50})
-  void anotherShopsRowsAtTheSameTimesDoNotPassForUpdatedOnes(long amount) throws Exception {
+  @Test
+  void aShopIsReloadedBesideAnotherOneWithTheSameTimes() throws Exception {
     run(A, 1);
-    run(new Load("b", A.day(), amount), 2);
+    run(B, 2);
     assertEquals(Load.ROWS, run(A, 1));
     delete("who = 'a'");
     assertEquals(0, run(A, 1));
@@ -112,20 +112,38 @@ class VersionedWritesTest extends ExactFixture {
   }
 
   @Test
-  void rowsThatMayBeUpdatedOrAnotherClientsAreLeftToTheUser() throws Exception {
+  void anotherClientsRowsDoNotPassForUpdatedOnes() throws Exception {
     run(A, 1);
-    server.sql("UPDATE %s SET who = 'b', v = -v".formatted(table));
+    server.awaitApplied(table);
+    server.sql("INSERT INTO %1$s SELECT ts, 'b', item, v, mean, loaded FROM %1$s".formatted(table));
+    delete("who = 'a'");
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 1));
-    assertShops(Map.of("b", 4));
   }
 
   @Test
-  void aFeedThatSharesSomeTimesDoesNotHideARemoval() throws Exception {
+  void updatedRowsDoNotPassForThoseOfADeletedLoad() throws Exception {
+    run(B, 1);
+    delete("true");
+    run(A, 2);
+    server.sql("UPDATE %s SET v = -v".formatted(table));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 2));
+  }
+
+  @Test
+  void updatedRowsAreNotSentAgainBecauseOneIsDeleted() throws Exception {
     run(A, 1);
-    server.sql("TRUNCATE TABLE " + table);
-    server.sql(
-        "INSERT INTO %s VALUES (%sL, 'feed', 9, 9, 9, 9)".formatted(table, A.day() * Load.DAY));
+    server.sql("UPDATE %s SET who = 'b', v = -v".formatted(table));
+    delete("item = 0");
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 1));
+  }
+
+  @Test
+  void rowsOfAnotherVersionThatDifferInTheirLoadTimeDoNotCount() throws Exception {
+    run(A, 1);
+    run(A, 2);
+    delete("true");
     assertEquals(0, run(A, 1));
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 2));
   }
 
   @Test
@@ -150,6 +168,14 @@ class VersionedWritesTest extends ExactFixture {
     run(LATER, 3);
     assertEquals(0, run(A, 2));
     assertShops(Map.of("a", 4, "b", 4, "later", 4));
+  }
+
+  @Test
+  void aComparisonThatTimesOutIsNotRepeatedForEver() throws Exception {
+    run(A, 1);
+    relay.timesOut = request -> request.contains("md5");
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 1));
+    assertShops(Map.of("a", 4));
   }
 
   @Test

@@ -19,18 +19,18 @@ import org.slf4j.Logger;
  * Names the fences and the staging tables of appends, and drops those that nobody needs any more. A
  * name has a driver's time and a WAL has the server's, so each is compared with its own clock.
  */
-public final class Leftovers {
+public final class TemporaryTables {
   /** How long the evidence of an unfinished attempt is kept. */
   public static final Duration RETENTION = Duration.ofDays(1);
 
-  private static final Logger LOG = EscapingLogger.of(Leftovers.class);
+  private static final Logger LOG = EscapingLogger.of(TemporaryTables.class);
   private static final Pattern NAME =
       Pattern.compile("questdb_sf_(?:fenced|append)_(\\d{1,12})_\\p{XDigit}{16}_\\w+");
 
   /** The writes that have waited through an outage get this long to use their tables. */
   private static final long AFTER_START_MICROS = TimeUnit.MINUTES.toMicros(10);
 
-  private Leftovers() {}
+  private TemporaryTables() {}
 
   /** The start of a new name, with the second of its creation. */
   static String newName(String kind, Clock clock) {
