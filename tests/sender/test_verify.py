@@ -24,7 +24,7 @@ CALL = re.compile(r"\b([a-z_][a-z_0-9]+)\(|\b(SHOW [A-Z]+)")
 OF_VALUES = re.compile(
     "abs|approx_count_distinct|avg|base64|cast|coalesce|concat|count|dim_length|first|greatest|last|left|length|"
     "length_bytes|lower|max|md5|min|rank|replace|round|row_number|sha256|sign|starts_with|strpos|substring|sum|"
-    "count_distinct|date_trunc|timestamp_floor|rnd_uuid4"
+    "count_distinct|date_trunc|timestamp_floor|rnd_uuid4|split_part"
 )
 """The functions that only compute with their arguments. Any other one that the server has counts as metadata."""
 NOT_OF_SERVER = {

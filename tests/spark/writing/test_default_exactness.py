@@ -1,6 +1,7 @@
 """With default options, a table without keys gets each row once. JUnit has the rules and the faults."""
 
 from collections import Counter
+from contextlib import ExitStack
 
 import pytest
 
@@ -19,6 +20,18 @@ COLUMNS = ("timestamp_seconds(second) ts", "v")
 def options(server, table):
     server.sql(f"CREATE TABLE {table} (ts TIMESTAMP, v LONG) TIMESTAMP(ts) PARTITION BY DAY WAL")
     return {"addr": server.addr, "table": table, "timestamp": "ts"}
+
+
+@pytest.fixture
+def setting(spark):
+    """Gives the session a setting until the test ends."""
+    with ExitStack() as undo:
+
+        def set_one(key, value):
+            spark.conf.set(key, value)
+            undo.callback(spark.conf.unset, key)
+
+        yield set_one
 
 
 def append(frame, **options):
@@ -64,41 +77,40 @@ def test_a_version_makes_an_append_idempotent(spark, server, table, options):
 
 @pytest.mark.oldest_spark
 @pytest.mark.parametrize("source", ["options", "session"])
-def test_a_version_covers_the_save_that_creates_its_table(spark, server, table, source):
-    session = spark.newSession()
-    catalog = define_catalog(session, table, server.addr)
+def test_a_version_covers_the_save_that_creates_its_table(spark, server, table, setting, source):
+    catalog = define_catalog(spark, table, server.addr)
     options = {"txnAppId": table, "txnVersion": "1"}
     for key in list(options) if source == "session" else ():
-        session.conf.set(f"spark.databricks.delta.write.{key}", options.pop(key))
+        setting(f"spark.databricks.delta.write.{key}", options.pop(key))
     columns = ("timestamp_seconds(id) ts", "id v", "uuid() tag", "current_timestamp() loaded")
     for _ in range(2):
-        rows = session.range(0, 3, 1, 1).selectExpr(*columns).write.options(**options)
+        rows = spark.range(0, 3, 1, 1).selectExpr(*columns).write.options(**options)
         rows.saveAsTable(f"{catalog}.{table}", mode="append", timestamp="ts")
     for version in (2, 2) if source == "session" else ():
-        session.conf.set("spark.databricks.delta.write.txnVersion", version)
-        session.sql(f"INSERT INTO {catalog}.{table} SELECT timestamp_seconds(9), 9, uuid(), now()")
+        setting("spark.databricks.delta.write.txnVersion", version)
+        spark.sql(f"INSERT INTO {catalog}.{table} SELECT timestamp_seconds(9), 9, uuid(), now()")
     server.assert_count(table, 4 if source == "session" else 3)
 
 
-def test_an_upsert_ignores_the_sessions_version_and_an_update_rejects_it(spark, server, table):
-    session = spark.newSession()
-    catalog = define_catalog(session, table, server.addr)
-    session.conf.set("spark.databricks.delta.write.txnAppId", table)
-    session.conf.set("spark.databricks.delta.write.txnVersion", "1")
+def test_an_upsert_ignores_the_sessions_version_and_an_update_rejects_it(
+    spark, server, table, setting
+):
+    catalog = define_catalog(spark, table, server.addr)
+    setting("spark.databricks.delta.write.txnAppId", table)
+    setting("spark.databricks.delta.write.txnVersion", "1")
     for value in (1, 2):
-        row = session.sql(f"SELECT timestamp_seconds(1) ts, 1 k, {value}L v")
+        row = spark.sql(f"SELECT timestamp_seconds(1) ts, 1 k, {value}L v")
         append(row, addr=server.addr, table=table, timestamp="ts", dedup_keys="k")
     with pytest.raises(Exception, match=r"unset spark.databricks.delta.write.txnVersion"):
-        session.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
+        spark.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
     assert stored(server, table) == {(1, 2): 1}
 
 
-def test_a_generated_checkpoint_is_rejected(spark, server, table, options, tmp_path):
-    session = spark.newSession()
-    session.conf.set("spark.sql.streaming.checkpointLocation", str(tmp_path / "ck"))
+def test_a_generated_checkpoint_is_rejected(spark, server, table, options, setting, tmp_path):
+    setting("spark.sql.streaming.checkpointLocation", str(tmp_path / "ck"))
     feed = Feed(tmp_path / "in", "second LONG, v LONG")
     feed.add([{"second": 1, "v": 1}])
-    writer = feed.stream(session).selectExpr(*COLUMNS).writeStream.format("questdb-sf")
+    writer = feed.stream(spark).selectExpr(*COLUMNS).writeStream.format("questdb-sf")
     writer.options(**options).trigger(availableNow=True)
     with pytest.raises(Exception, match="no queryName"):
         finish(writer.start())

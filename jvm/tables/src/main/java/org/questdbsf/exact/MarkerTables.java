@@ -51,7 +51,6 @@ public final class MarkerTables {
   public static final long USUAL_ROW_LIMIT = 1_000_000;
 
   private static final Logger LOG = EscapingLogger.of(MarkerTables.class);
-  private static final String PREFIX = "questdb_sf_";
   private static final int BEGUN_DAYS = 2;
   private static final int COMMITS_DAYS = 90;
   private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -64,6 +63,7 @@ public final class MarkerTables {
   /** In the place of a table's name: the stream's later micro-batches so far are void. */
   private static final String ALL_TABLES = "*";
 
+  static final String PREFIX = "questdb_sf_";
   static final StatementCount UNKNOWN_COUNT = new StatementCount(-1, 0, 0);
 
   private record Prepared(String suffix, long rowLimit, long at) {}

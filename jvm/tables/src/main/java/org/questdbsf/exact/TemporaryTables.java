@@ -25,7 +25,7 @@ public final class TemporaryTables {
 
   private static final Logger LOG = EscapingLogger.of(TemporaryTables.class);
   private static final Pattern NAME =
-      Pattern.compile("questdb_sf_(?:fenced|append)_(\\d{1,12})_\\p{XDigit}{16}_\\w+");
+      Pattern.compile(MarkerTables.PREFIX + "(?:fenced|append)_(\\d{1,12})_\\p{XDigit}{16}_\\w+");
 
   /** The writes that have waited through an outage get this long to use their tables. */
   private static final long AFTER_START_MICROS = TimeUnit.MINUTES.toMicros(10);
@@ -34,8 +34,12 @@ public final class TemporaryTables {
 
   /** The start of a new name, with the second of its creation. */
   static String newName(String kind, Clock clock) {
-    return "questdb_sf_%s_%s_%016x"
-        .formatted(kind, clock.epochMillis() / 1000, UUID.randomUUID().getLeastSignificantBits());
+    return "%s%s_%s_%016x"
+        .formatted(
+            MarkerTables.PREFIX,
+            kind,
+            clock.epochMillis() / 1000,
+            UUID.randomUUID().getLeastSignificantBits());
   }
 
   /**

@@ -57,7 +57,7 @@ public record VersionAppend(
     }
     try {
       StagingSql once = db.withoutRetries();
-      TemporaryTables.drop(once, MarkerTables.startingWith(once, "questdb_sf_append_"));
+      TemporaryTables.drop(once, MarkerTables.startingWith(once, MarkerTables.PREFIX + "append_"));
     } catch (SqlFailure ignored) {
       // The rows are stored, and the next write looks again.
     }

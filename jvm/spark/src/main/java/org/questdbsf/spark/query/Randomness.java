@@ -89,7 +89,7 @@ public final class Randomness {
     for (Attribute column : Trees.output(query)) {
       byName.put(column.name(), kindOf(column));
       variesByPosition.add(kindOf(column).varies() || readsClock(column));
-      if (!query.isStreaming() && readsClock(column)) {
+      if (stream != null && readsClock(column)) {
         namesOfClock.add(column.name());
       }
     }
@@ -112,7 +112,7 @@ public final class Randomness {
         .collect(Collectors.toSet());
   }
 
-  /** Whether a batch write computes a column from the clock, which a retry reads again. */
+  /** Whether {@code foreachBatch} computes a column from the clock, which a retry reads again. */
   public boolean readsClock(String column) {
     return namesOfClock.contains(column);
   }

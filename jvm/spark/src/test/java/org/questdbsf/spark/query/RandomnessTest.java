@@ -4,15 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Set;
 import org.apache.spark.sql.api.java.UDF0;
 import org.apache.spark.sql.api.java.UDF1;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.spark.TestSpark;
 
 @ExtendWith(TestSpark.class)
@@ -64,6 +67,17 @@ class RandomnessTest {
     var stream = TestSpark.SESSION.sql("SELECT 1").queryExecution().analyzed();
     assertEquals(reads, new Randomness(query, stream).readsClock("c"));
     assertFalse(of(sql).readsClock("c"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT id, current_timestamp() FROM range(1)",
+        "SELECT id b, uuid() a FROM range(1)",
+        "VALUES (1, now()), (2, now())"
+      })
+  void aVaryingColumnIsFoundUnderTheNameThatItIsWrittenTo(String sql) {
+    assertEquals(Set.of("b"), of(sql).varying(StructType.fromDDL("a INT, B INT")));
   }
 
   @Test
