@@ -25,7 +25,6 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.IdleJob;
 import org.questdbsf.spark.monitor.QueryRegistry;
@@ -208,16 +207,11 @@ public final class ExactCommit {
       }
       long skipped = append.run();
       history.takeRestoredTables().forEach(table -> warnOfRestoredRows(registry, table));
-      if (skipped > 0 && key.kind() == AppendKey.Kind.VERSION) {
-        WarningLog.status(
-            LOG,
-            "{} was skipped, because an earlier run has stored its rows in {}.",
-            key.describe(),
-            run.options().target());
-      } else if (skipped > 0) {
+      if (skipped > 0) {
         LOG.info(
-            "{}: {} rows were not sent again, because an earlier attempt has stored them.",
+            "{}: {} was skipped, because an earlier attempt has stored its rows ({}).",
             run,
+            key.describe(),
             skipped);
       }
     } catch (InterruptedException e) {
