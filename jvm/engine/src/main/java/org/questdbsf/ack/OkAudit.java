@@ -27,8 +27,8 @@ import org.questdbsf.qwp.Names;
  *
  * <p>A shortfall need not be a loss. A server also omits the commit of a frame that reaches its
  * {@code qwp.max.uncommitted.rows}, and newer servers put the frame after a drop into the new
- * table. If the table's identity was known before the connection first wrote to it, a lookup can
- * tell: see {@link Evidence#DOUBTFUL} and {@link Evidence#MOVED}.
+ * table. If the table's identity is known, a lookup can tell: see {@link Evidence#DOUBTFUL} and
+ * {@link Evidence#MOVED}.
  *
  * <p>One instance per loop; loop thread only. Allocates nothing per frame or per OK.
  */
@@ -298,7 +298,7 @@ public final class OkAudit {
               ? "names no transaction of the table"
               : "names transaction %s of the table, too low for %s commits after transaction %s"
                   .formatted(table.reported, table.commits, table.transaction);
-      return table.identity == null ? Evidence.UNPROVEN : auditShortfall(table, least);
+      return auditShortfall(table, least);
     }
     // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
@@ -321,7 +321,12 @@ public final class OkAudit {
   }
 
   private Evidence auditShortfall(Table table, long least) {
-    if (table.reported == 0 || table.reported > table.transaction) {
+    boolean omitsCommits = table.reported == 0 || table.reported > table.transaction;
+    // A move also shows in a table that the server has created for this connection's first frame.
+    if (table.identity == null && (omitsCommits || identities.apply(table.name) == null)) {
+      return Evidence.UNPROVEN;
+    }
+    if (omitsCommits) {
       table.doubted = true;
       // Assume that the commits happened, as they did if the lookup confirms the rows. An unknown
       // transaction number (0) stays unknown.

@@ -216,6 +216,18 @@ class OkAuditTest {
   }
 
   @Test
+  void aTableThatTheServerHasCreatedCanMoveOnceALookupHasSeenIt() {
+    send("t");
+    ok(0, "t", 5);
+    identities.put("t", "t~1");
+    send("t");
+    assertEquals(Evidence.MOVED, ok(1, "t", 1));
+    assertEquals(Set.of("t"), audit.movedWithoutLoss());
+    send("t");
+    assertEquals(Evidence.UNPROVEN, ok(2), "the lookup may have seen its replacement");
+  }
+
+  @Test
   void aRepeatedOkSaysNothingNew() {
     send("t");
     assertEquals(Evidence.PROVEN, ok(0, "t", 5000));
