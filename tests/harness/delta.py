@@ -6,6 +6,7 @@ import os
 from collections.abc import Mapping
 from typing import Any
 
+from tests.harness.class_archives import SHARED_SPARK_JVM
 from tests.harness.server import REPOSITORY
 
 PYTHON = REPOSITORY / "build/venvs/4.3/bin/python"
@@ -39,6 +40,7 @@ def session(more: Mapping[str, str], catalog: dict[str, str] | None = None) -> A
             REPOSITORY / "integration/suites/applications/ivysettings.xml"
         ),
         "spark.ui.enabled": "false",
+        "spark.driver.defaultJavaOptions": SHARED_SPARK_JVM,  # these programs run for minutes too
         **more,
     }
     builder = SparkSession.builder.master("local[2]").config(map=settings)

@@ -23,6 +23,8 @@ FIXED = 1_704_067_200_000_000
 SLACK = 3
 # One new thread per two micro-batches is a leak. Spark's own pools can grow by dozens on a busy machine.
 MANY_THREADS = (BATCHES - WARM) // 2
+CLEANUP_POOLS = "block-manager-"
+"""After a garbage collection, Spark's cleaner fills these pools, each up to its limit of 100 threads."""
 
 
 class Counted:
@@ -34,7 +36,9 @@ class Counted:
             target for link in (process / "fd").iterdir() if (target := resolved(link))
         )
         self.threads = sorted(
-            name for task in (process / "task").iterdir() if (name := thread_name(task))
+            name
+            for task in (process / "task").iterdir()
+            if (name := thread_name(task)) and not name.startswith(CLEANUP_POOLS)
         )
 
     def ours(self) -> list[str]:

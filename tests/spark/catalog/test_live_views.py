@@ -122,6 +122,7 @@ def test_each_read_is_current_or_fails(spark, server, table, catalog):
 
 def test_a_read_does_not_wait_for_a_distant_flush(spark, server, table):
     create_table(server, table, KEYS)
+    server.await_applied(table)  # or these rows would use the first flush up
     create_view(server, f"{table}_v", table, flush="1h")
     read = spark.read.format("questdb-sf").option("addr", server.addr).load
     assert read(f"{table}_v").count() == 72
