@@ -121,6 +121,14 @@ public final class MarkerTables {
     new MarkerTables(new StagingSql(sql, host, FENCE_MILLIS));
   }
 
+  /** Whether an attempt with this key has committed rows to a table, which may be gone by now. */
+  public static boolean hasCommitted(SqlOverHttp sql, Endpoint host, AppendKey key, String table)
+      throws SqlFailure, InterruptedException {
+    MarkerTables markers = new MarkerTables(new StagingSql(sql, host, FENCE_MILLIS));
+    return markers.readCommits(markers.ofBatch(key)).stream()
+        .anyMatch(one -> one.state() == State.COMMITTED && one.table().equals(Names.fold(table)));
+  }
+
   /**
    * Reads the {@link #counts} of those of the tables that exist, on the first host that is known to
    * have marker tables. A failure is left to the commit, which then asks again.

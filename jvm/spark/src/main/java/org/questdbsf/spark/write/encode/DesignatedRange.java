@@ -53,7 +53,7 @@ public final class DesignatedRange {
     boolean nanos = type == QwpType.TIMESTAMP_NANOS;
     this.unitsInMicro = nanos ? NANOS_IN_MICRO : 1;
     this.latest = nanos ? QwpLimits.MAX_DESIGNATED_NANOS : QwpLimits.MAX_DESIGNATED_MICROS;
-    this.ttl = ttl;
+    this.ttl = times.takesExpired() ? new RetentionFloor() : ttl;
   }
 
   /**

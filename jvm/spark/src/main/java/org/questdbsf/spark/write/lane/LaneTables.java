@@ -242,7 +242,9 @@ public final class LaneTables {
       binding = last.binding;
     } else {
       TableBlock emptyBlock = block != null ? block : sender.newBlock(table);
-      var acceptedTimes = new LaneSettings.Times(timesAtStart.ttlFloorMicros(), readOnly);
+      var acceptedTimes =
+          new LaneSettings.Times(
+              timesAtStart.ttlFloorMicros(), readOnly, timesAtStart.takesExpired());
       binding = newBinding(emptyBlock, plan, settings, acceptedTimes);
     }
     bindingsByTable.put(table, new CachedBinding(binding, state, readOnly, oldRowsUnchecked));

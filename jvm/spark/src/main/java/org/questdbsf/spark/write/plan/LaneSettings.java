@@ -69,9 +69,23 @@ public record LaneSettings(
     RowGuards guards)
     implements Serializable {
 
-  /** The oldest time that a table's TTL keeps, and its read-only partitions. */
-  public record Times(long ttlFloorMicros, ReadOnlyPartitions readOnly) implements Serializable {
+  /**
+   * The oldest time that a table's TTL keeps, and its read-only partitions.
+   *
+   * @param takesExpired for the repeat of a stored version, whose rows may have expired since
+   */
+  public record Times(long ttlFloorMicros, ReadOnlyPartitions readOnly, boolean takesExpired)
+      implements Serializable {
     public static final Times ALL = new Times(RetentionFloor.NONE, ReadOnlyPartitions.NONE);
+
+    public Times(long ttlFloorMicros, ReadOnlyPartitions readOnly) {
+      this(ttlFloorMicros, readOnly, /* takesExpired= */ false);
+    }
+
+    /** These times without the TTL. */
+    public Times withExpired() {
+      return new Times(RetentionFloor.NONE, readOnly, /* takesExpired= */ true);
+    }
   }
 
   /**
@@ -107,6 +121,7 @@ public record LaneSettings(
     String zone = options.commitOn().onDisk() ? recorded.session().getId() : "";
     // With equal options, a write in foreachBatch waits longer than another batch write.
     String kind = streaming + "|" + config.reconnectMaxDurationMillis();
+    kind += times != null && times.takesExpired ? "|repeat" : "";
     return kind + "|" + owner + "|" + options.identity() + place + onMissing + zone + plan;
   }
 

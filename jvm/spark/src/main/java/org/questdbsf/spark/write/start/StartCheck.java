@@ -77,6 +77,7 @@ public final class StartCheck {
   private SenderConfig config;
   @Nullable private TableDescription live; // the table before any creation
   private boolean staged;
+  private boolean mayHaveExpired;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
   private RecordedColumns recorded;
@@ -149,7 +150,7 @@ public final class StartCheck {
         number,
         senderId(),
         mustStay ? OnMissingTable.FAIL : creation.action(), // it exists now; losing it is an error
-        target.times(),
+        mayHaveExpired && target.times() != null ? target.times().withExpired() : target.times(),
         live == null ? List.of() : List.copyOf(live.dedupKeys()),
         null,
         recorded,
@@ -347,6 +348,7 @@ public final class StartCheck {
     if (answers) {
       if (reach == Reach.CREATE && !staged) {
         MarkerCheck.run(options, target.sql(), target.server(), live, isMissing());
+        mayHaveExpired = MarkerCheck.mayHaveExpired(options, target.sql(), target.server(), live);
       }
       admit(reach);
     }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write.task;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.spark.write.task.ExactWrite.HELD;
 import static org.questdbsf.spark.write.task.ExactWrite.STAGED;
@@ -176,6 +177,26 @@ class VersionedWritesTest extends ExactFixture {
     relay.timesOut = request -> request.contains("md5");
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 1));
     assertShops(Map.of("a", 4));
+  }
+
+  /** A row of the feed makes the TTL remove one day of the load, or both. */
+  @ParameterizedTest
+  @CsvSource({"1048576,11,2", "1048576,50,0", "0,11,2"})
+  void expiredRowsCountAsStored(long share, long feedDay, int left) throws Exception {
+    server.sql("ALTER TABLE %s SET TTL 10 DAYS".formatted(table));
+    server.awaitApplied(table);
+    commit(A.into(target(share, "txnAppId", stream, "txnVersion", "1")), 1);
+    long time = (A.day() + feedDay) * Load.DAY;
+    server.sql("INSERT INTO %s VALUES (%sL, 'feed', 0, 0, 0, 0)".formatted(table, time));
+    assertRowCount(left + 1);
+    assertEquals(
+        Load.ROWS, commit(A.into(target(share, "txnAppId", stream, "txnVersion", "1")), 1));
+    assertRowCount(left + 1);
+    RuntimeException ofNew =
+        assertThrows(
+            RuntimeException.class,
+            () -> A.into(target(share, "txnAppId", stream, "txnVersion", "2")));
+    assertTrue(ofNew.getMessage().contains("TTL"), ofNew::toString);
   }
 
   @Test
