@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.OutageNote;
@@ -38,6 +39,7 @@ final class NoProgressLog {
   private long acked;
   private long since;
   private long next;
+  private long checkedAt;
 
   NoProgressLog(SendLoopContext context) {
     this.context = context;
@@ -46,6 +48,8 @@ final class NoProgressLog {
   /** Call this periodically, and at least after every wait. */
   void check(long now) {
     long unencoded = context.admission().awaited() != null ? 1 : 0;
+    Transaction open = context.transaction().get();
+    excuseIf(open != null && open.turn() != null && unencoded == 0, now);
     String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn() + unencoded);
     if (line == null) {
       return;
@@ -81,6 +85,15 @@ final class NoProgressLog {
   void excuse(long nanos) {
     since += nanos;
     next += nanos;
+  }
+
+  /**
+   * Leaves out the time since the last check if the producer has its turn, in which it may copy or
+   * compare millions of rows.
+   */
+  void excuseIf(boolean isProducersTurn, long now) {
+    excuse(isProducersTurn ? now - checkedAt : 0);
+    checkedAt = now;
   }
 
   /** All senders of a process that wait for the same servers share one line. */

@@ -38,6 +38,15 @@ class NoProgressLogTest {
   }
 
   @Test
+  void theProducersTurnDoesNotCount() {
+    log.excuseIf(false, START);
+    assertNull(at(0, -1, 0));
+    log.excuseIf(true, START + TimeUnit.SECONDS.toNanos(60));
+    assertNull(at(69, -1, 0));
+    assertNames(at(70, -1, 0), " 10 s", "1 pending");
+  }
+
+  @Test
   void aSlowSenderIsNotStalled() {
     for (int i = 0; i < 100; i++) {
       assertNull(at(9L * i, i, i + 50L));
