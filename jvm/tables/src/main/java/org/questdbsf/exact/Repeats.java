@@ -212,7 +212,7 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
     String send =
         switch (key.kind()) {
           case PLAIN -> "run the write again";
-          case VERSION -> "run the write once with another txnAppId";
+          case VERSION -> "give this version another txnAppId, also in each later rerun";
           case SINK, FOREACH_BATCH -> "run this micro-batch with atomic=off";
         };
     return new SfException(

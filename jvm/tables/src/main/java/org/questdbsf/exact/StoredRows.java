@@ -131,12 +131,14 @@ record StoredRows(
               .anyMatch(one -> history.ownAttempts.contains(one.attempt()) && !twins.contains(one));
       return hasRival ? Presence.SIMILAR : Presence.ALL;
     }
-    long placed = matches.count(List.of(), twins.size());
-    if (placed == 0) { // only identical rows cannot have been removed in place of these
-      boolean isCertain = twins.stream().allMatch(one -> one.hash() == marker.hash());
-      return isCertain || matches.count(List.of(), 0) == 0 ? Presence.NONE : Presence.SIMILAR;
+    long placed = matches.count(List.of(), 0);
+    if (placed == 0) {
+      return Presence.NONE;
     }
-    return changed(marker, matches, values, others, equal, placed);
+    // A later write of equal rows may have been meant to replace these, or to add to them.
+    return twins.isEmpty()
+        ? changed(marker, matches, values, others, equal, placed)
+        : Presence.SIMILAR;
   }
 
   /**
@@ -162,18 +164,21 @@ record StoredRows(
     boolean hasOneChange =
         matches.target().id() == marker.count().tableId()
             && db.transactionCount(matches.target().name()) == marker.count().logged() + 2;
-    if (placed == matches.rows() && unexplained >= placed && (equal > 0 || hasOneChange)) {
+    boolean areAllThere = placed == matches.rows() && unexplained >= placed;
+    if (areAllThere && hasOneChange) {
       return Presence.ALL;
-    } else if (equal > 0) {
-      return Presence.SOME;
     }
+    List<String> some = values.stream().limit(MOST_COLUMNS).toList();
     int differing = 0;
-    List<String> some = values.stream().limit(unexplained == 0 ? MOST_COLUMNS : 0).toList();
     for (String column : some) {
       differing += matches.count(List.of(column), 0) < placed ? 1 : 0;
     }
+    boolean areAlike = 2 * differing <= some.size();
+    if (equal > 0) {
+      return areAllThere && areAlike ? Presence.ALL : Presence.SOME;
+    }
     // Other appends account for every row, and those rows hardly resemble these.
-    return differing > Math.max(1, some.size() / 2) ? Presence.NONE : Presence.SIMILAR;
+    return unexplained == 0 && !areAlike && differing > 1 ? Presence.NONE : Presence.SIMILAR;
   }
 
   /** The server has set its timestamps before it committed the marker. */

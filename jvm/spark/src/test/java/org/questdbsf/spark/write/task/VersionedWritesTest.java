@@ -148,14 +148,25 @@ class VersionedWritesTest extends ExactFixture {
   }
 
   @Test
-  void identicalRowsOfAnotherVersionDoNotCount() throws Exception {
-    for (int round = 0; round < 2; round++) {
-      server.sql("TRUNCATE TABLE " + table);
-      for (long version : List.of(1L, 2L, 2L, 1L)) {
-        commit(A.into(target(HELD), 1), version);
-      }
-      assertShops(Map.of("a", 8));
+  void identicalRowsOfALaterVersionNeitherCountNorAreDuplicated() throws Exception {
+    for (long version : List.of(1L, 2L, 2L, 1L)) {
+      commit(A.into(target(HELD), 1), version);
     }
+    assertShops(Map.of("a", 8));
+    delete("true");
+    commit(A.into(target(HELD), 1), 3);
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> commit(A.into(target(HELD), 1), 1));
+    assertShops(Map.of("a", 4));
+  }
+
+  @Test
+  void anotherClientsRowsDoNotHideAPartialRemoval() throws Exception {
+    run(A, 1);
+    server.awaitApplied(table);
+    server.sql(
+        "INSERT INTO %1$s SELECT ts, 'b', item, -v, mean, loaded FROM %1$s".formatted(table));
+    delete("who = 'a' AND item > 0");
+    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> run(A, 1));
   }
 
   @Test
