@@ -1,6 +1,6 @@
 package org.questdbsf.metadata;
 
-import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.ConnectionBudget;
@@ -52,26 +52,20 @@ public final class ServerLimits {
 
   /** As {@link #maxConnections}, without its cache and its short time limit. */
   public static OptionalInt ask(SqlOverHttp sql, Endpoint host) throws InterruptedException {
-    String query =
-        "SELECT property_path, value FROM (SHOW PARAMETERS) WHERE property_path IN ('%s', '%s')";
     try {
-      List<List<Object>> rows =
-          sql.query(host, query.formatted(ConnectionLimit.SETTING, WRITERS)).rows();
-      long connections = setting(rows, ConnectionLimit.SETTING, ConnectionLimit.DEFAULT) * 3 / 4;
-      long writers = setting(rows, WRITERS, Integer.MAX_VALUE) * WRITERS_IN_SEGMENT;
+      Map<String, String> shown =
+          ServerSettings.read(
+              query -> sql.query(host, query).rows(), ConnectionLimit.SETTING, WRITERS);
+      long connections = setting(shown, ConnectionLimit.SETTING, ConnectionLimit.DEFAULT) * 3 / 4;
+      long writers = setting(shown, WRITERS, Integer.MAX_VALUE) * WRITERS_IN_SEGMENT;
       return OptionalInt.of((int) Math.min(connections, writers));
     } catch (SqlFailure e) {
       return e.isPermanent() ? OptionalInt.of(ConnectionBudget.DEFAULT) : OptionalInt.empty();
     }
   }
 
-  private static long setting(List<List<Object>> rows, String name, long otherwise) {
-    return rows.stream()
-        .filter(row -> row.size() == 2 && name.equals(row.get(0)))
-        .map(row -> String.valueOf(row.get(1)).replace("_", ""))
-        .filter(text -> text.matches("[1-9][0-9]{0,8}"))
-        .mapToLong(Long::parseLong)
-        .findAny()
-        .orElse(otherwise);
+  private static long setting(Map<String, String> shown, String name, long otherwise) {
+    String text = shown.getOrDefault(name, "").replace("_", "");
+    return text.matches("[1-9][0-9]{0,8}") ? Long.parseLong(text) : otherwise;
   }
 }

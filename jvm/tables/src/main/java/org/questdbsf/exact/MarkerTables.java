@@ -20,6 +20,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.Marker.State;
+import org.questdbsf.metadata.ServerSettings;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.Endpoint;
@@ -209,11 +210,10 @@ public final class MarkerTables {
   }
 
   private long askRowLimit() throws SqlFailure, InterruptedException {
-    return runIfPossible(
-            db,
-            "SELECT value FROM (SHOW PARAMETERS) WHERE property_path = 'qwp.max.uncommitted.rows'")
+    return ServerSettings.read(query -> runIfPossible(db, query), "qwp.max.uncommitted.rows")
+        .values()
         .stream()
-        .map(row -> String.valueOf(row.get(0)).replace("_", ""))
+        .map(text -> text.replace("_", ""))
         .filter(text -> text.matches("[1-9][0-9]{0,17}"))
         .mapToLong(Long::parseLong)
         .findAny()

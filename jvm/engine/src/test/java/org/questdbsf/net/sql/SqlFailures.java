@@ -14,6 +14,11 @@ public final class SqlFailures {
     return new SqlFailure(503, "service unavailable", null);
   }
 
+  /** An unexpected exception in the server. */
+  public static SqlFailure internal() {
+    return new SqlFailure(500, "internal error", null);
+  }
+
   /** QuestDB has refused the statement in these words. */
   public static SqlFailure refused(String text) {
     return new SqlFailure(SqlFailure.Source.QUESTDB, 400, text, text, text);

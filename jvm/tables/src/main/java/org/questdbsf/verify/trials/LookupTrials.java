@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.questdbsf.metadata.ServerLimits;
+import org.questdbsf.metadata.ServerSettings;
 import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableDescription;
@@ -160,11 +160,18 @@ final class LookupTrials {
 
   /** A setting of the server; empty if it is not shown. */
   static Optional<String> setting(Sandbox box, String name) throws InterruptedException {
-    String query = "SELECT value FROM (SHOW PARAMETERS) WHERE property_path = " + Sql.literal(name);
+    ServerSettings.Query unrecorded =
+        query -> {
+          try {
+            return box.query(query);
+          } catch (SqlFailure e) {
+            box.refusals().forget(query);
+            throw e;
+          }
+        };
     try {
-      return box.query(query).stream().findFirst().map(row -> String.valueOf(row.get(0)));
+      return Optional.ofNullable(ServerSettings.read(unrecorded, name).get(name));
     } catch (SqlFailure e) {
-      box.refusals().forget(query);
       return Optional.empty();
     }
   }
