@@ -56,16 +56,12 @@ public final class ServerLimits {
       Map<String, String> shown =
           ServerSettings.read(
               query -> sql.query(host, query).rows(), ConnectionLimit.SETTING, WRITERS);
-      long connections = setting(shown, ConnectionLimit.SETTING, ConnectionLimit.DEFAULT) * 3 / 4;
-      long writers = setting(shown, WRITERS, Integer.MAX_VALUE) * WRITERS_IN_SEGMENT;
+      long connections =
+          ServerSettings.number(shown, ConnectionLimit.SETTING, ConnectionLimit.DEFAULT) * 3 / 4;
+      long writers = ServerSettings.number(shown, WRITERS, Integer.MAX_VALUE) * WRITERS_IN_SEGMENT;
       return OptionalInt.of((int) Math.min(connections, writers));
     } catch (SqlFailure e) {
       return e.isPermanent() ? OptionalInt.of(ConnectionBudget.DEFAULT) : OptionalInt.empty();
     }
-  }
-
-  private static long setting(Map<String, String> shown, String name, long otherwise) {
-    String text = shown.getOrDefault(name, "").replace("_", "");
-    return text.matches("[1-9][0-9]{0,8}") ? Long.parseLong(text) : otherwise;
   }
 }

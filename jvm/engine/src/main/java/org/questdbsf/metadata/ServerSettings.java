@@ -47,4 +47,10 @@ public final class ServerSettings {
     }
     return values;
   }
+
+  /** A positive number among the results of {@link #read}. */
+  public static long number(Map<String, String> shown, String name, long otherwise) {
+    String text = shown.getOrDefault(name, "").replace("_", "");
+    return text.matches("[1-9][0-9]{0,14}") ? Long.parseLong(text) : otherwise;
+  }
 }

@@ -210,14 +210,16 @@ public final class MarkerTables {
   }
 
   private long askRowLimit() throws SqlFailure, InterruptedException {
-    return ServerSettings.read(query -> runIfPossible(db, query), "qwp.max.uncommitted.rows")
-        .values()
-        .stream()
-        .map(text -> text.replace("_", ""))
-        .filter(text -> text.matches("[1-9][0-9]{0,17}"))
-        .mapToLong(Long::parseLong)
-        .findAny()
-        .orElse(USUAL_ROW_LIMIT);
+    String name = "qwp.max.uncommitted.rows";
+    try {
+      return ServerSettings.number(ServerSettings.read(db::rows, name), name, USUAL_ROW_LIMIT);
+    } catch (SqlFailure e) {
+      if (!e.isOfServer()) {
+        throw e;
+      }
+      LOG.debug("The server does not show {}: {}", name, e.describe());
+      return USUAL_ROW_LIMIT;
+    }
   }
 
   private static List<List<Object>> runIfPossible(StagingSql db, String statement)
