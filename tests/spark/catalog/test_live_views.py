@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from questdb_sf import Micros, QuestDBSfError, Sender
 from questdb_sf.spark import await_visible, execute
 from tests.harness.pages import block
 from tests.harness.server import REPOSITORY
@@ -142,21 +143,56 @@ def test_the_view_of_the_manual_keeps_a_running_total(spark, server):
     assert [row.kwh for row in view.orderBy("ts").collect()] == [1.5, 3.5]
 
 
-def test_a_new_column_or_an_update_does_not_erase_history(spark, server, table, catalog):
+def test_no_write_erases_history(spark, server, table, catalog):
     create_table(server, table, KEYS)
     create_view(server, f"{table}_v", table)
     server.await_count(f"{table}_v", 72)
-    server.sql(f"ALTER TABLE {table} DROP PARTITION LIST '1970-01-01'")
-    server.await_applied(table)
-    rows = spark.sql(HOURS.format(72, 73)).selectExpr("*", "1 extra")
-    save = rows.write.format("questdb-sf").mode("append").option("addr", server.addr).save
-    with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*new columns"):
-        save(table)
+    drop = f"ALTER TABLE {table} DROP PARTITION LIST '1970-01-01'"
+    for statement in (drop, f"ALTER TABLE {table} SET TTL 1 DAY"):
+        with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*going to have"):
+            execute(spark, statement, addr=server.addr)
+    execute(spark, drop, addr=server.addr, allow="VIEW_HISTORY_LOST")
+
+    def append(first, *more, **options):
+        rows = spark.sql(HOURS.format(first, first + 1)).selectExpr("*", *more)
+        rows.write.format("questdb-sf").mode("append").save(addr=server.addr, **options)
+
+    new_column = r"(?s)VIEW_HISTORY_LOST.*add column 'extra'"
+    with pytest.raises(Exception, match=new_column):
+        append(72, "1 extra", table=table)
+    with pytest.raises(Exception, match=new_column):
+        append(72, "1 extra", f"'{table}' name", table_column="name", timestamp="ts")
+    with pytest.raises(Exception, match=r"(?s)VIEW_HISTORY_LOST.*is in the history"):
+        append(23, table=table)
     with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*first partition"):
         spark.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
-    assert server.count(f"{table}_v") == 72
-    save(table, allow="VIEW_HISTORY_LOST")
+    append(30, table=table)  # a late row, after which a changed definition would show
+    assert spark.table(f"{catalog}.{table}_v").count() == 72
+    append(23, "1 extra", table=table, allow="VIEW_HISTORY_LOST")
     server.assert_count(table, 49)
+
+
+def test_a_sender_rejects_only_the_row_with_a_new_column(server, table):
+    create_table(server, table, KEYS)
+    server.sql(f"ALTER TABLE {table} SET TTL 2 DAYS")
+    server.await_applied(table)
+    create_view(server, f"{table}_v", table)
+
+    def row(sender, hour, **columns):
+        sender.row(table, symbols={"k": "a"}, columns=columns, at=Micros(hour * 3_600_000_000))
+
+    with Sender(addr=server.addr) as sender:
+        with pytest.raises(QuestDBSfError, match=r"VIEW_HISTORY_LOST.*add column 'extra'"):
+            row(sender, 72, v=1, other=1, extra=1)
+        row(sender, 73, v=1, other=1)
+    with Sender(addr=server.addr, allow="VIEW_HISTORY_LOST") as sender:
+        row(sender, 74, v=1, other=1, extra=1)
+    server.await_applied(table)
+    assert server.sql(f"SELECT hour(ts), extra FROM {table} LIMIT -3") == [
+        [23, None],
+        [1, None],
+        [2, 1],
+    ]
 
 
 def test_each_statement_is_followed_or_rejected(spark, server, table, catalog, spark_log):

@@ -21,7 +21,7 @@ public final class AdmissionDenied extends Exception implements CauseKind.Carrie
     this(terminal, null, error);
   }
 
-  private AdmissionDenied(boolean terminal, String table, SfException error) {
+  AdmissionDenied(boolean terminal, String table, SfException error) {
     super(error.getMessage(), error);
     this.terminal = terminal;
     this.table = table;

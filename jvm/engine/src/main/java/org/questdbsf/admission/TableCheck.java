@@ -22,6 +22,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableCache.Purpose;
@@ -489,11 +490,29 @@ public final class TableCheck implements AdmissionCheck {
     known.put(endpoint, spec, state);
     TableCompatibility.verify(endpoint, spec, table);
     TableCompatibility.verifyUpserts(sql, endpoint, spec, table);
+    verifyNewColumns(endpoint, spec, table);
     own.unrecorded |= repairs || byServer;
     record(endpoint, own, spec, table);
     own.unprovenOn.remove(endpoint);
     warnOfOmissions(endpoint, spec, table);
     return state;
+  }
+
+  private void verifyNewColumns(Endpoint endpoint, TableSpec spec, TableDescription table)
+      throws AdmissionDenied, InterruptedException {
+    if (spec.rules().givesUpHistory()) {
+      return;
+    }
+    List<String> columns = spec.columns().stream().map(TableSpec.Column::name).toList();
+    Optional<SfException> objection;
+    try {
+      objection = LiveHistory.objectionToColumns(sql, endpoint, table, columns);
+    } catch (SqlFailure e) {
+      throw retry(endpoint, spec, e);
+    }
+    if (objection.isPresent()) {
+      throw new AdmissionDenied(/* terminal= */ true, spec.table(), objection.get());
+    }
   }
 
   /** Only a send loop comes back after a failure. */

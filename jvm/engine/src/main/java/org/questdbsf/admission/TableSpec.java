@@ -10,7 +10,9 @@ import java.util.Optional;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ValueKind;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -180,6 +182,11 @@ public record TableSpec(
   /** Returns a copy that ignores recorded lengths and dates if asked to. Pending casts stay. */
   public TableSpec ignoringRecord(boolean ignores) {
     return ignores ? with(rules.ignoringRecord(true)) : this;
+  }
+
+  /** Returns a copy that also has what the user has allowed. */
+  public TableSpec allowing(Allowed allowed) {
+    return LiveHistory.isGivenUp(allowed) ? with(rules.givingUpHistory(true)) : this;
   }
 
   /** Returns a copy for rows whose times the send loop must cast. */

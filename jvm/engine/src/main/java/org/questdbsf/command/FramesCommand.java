@@ -157,7 +157,8 @@ public final class FramesCommand {
           frame -> options.unknownNames().checkFrame(frame, rules, config.connectSettings()));
     }
     for (TableSpec table : destinations) {
-      check.require(table.with(options.amend(table.rules())).ignoringRecord(!config.recordTypes()));
+      TableSpec amended = table.with(options.amend(table.rules())).allowing(config.allowed());
+      check.require(amended.ignoringRecord(!config.recordTypes()));
     }
     var builder = new Delivery.Builder(config).name("replay").admission(check);
     try (Delivery delivery = builder.deadLetters(this::keep).filledRing(ring(config)).start()) {

@@ -155,7 +155,8 @@ public enum ConnectKey implements Option {
       none(),
       SENDER_ONLY,
       "Error codes of the rules to lift. COLUMNS_OMITTED lets an upsert erase the columns that it"
-          + " lacks, and NULL_DEDUP_KEY stores a null sf_row_id."),
+          + " lacks, NULL_DEDUP_KEY stores a null sf_row_id, and VIEW_HISTORY_LOST lets a new"
+          + " column cost a live view its history."),
   NULLS_BOOLEAN(oneOf("error", "zero"), is("error"), SENDER_ONLY, nullsDoc("BOOLEAN", "false")),
   NULLS_BYTE(oneOf("error", "zero"), is("error"), SENDER_ONLY, nullsDoc("BYTE", "0")),
   NULLS_SHORT(oneOf("error", "zero"), is("error"), SENDER_ONLY, nullsDoc("SHORT", "0")),

@@ -27,6 +27,7 @@ import org.questdbsf.qwp.QwpType;
  *     DEDUP key may be set to null but not omitted, and a frame encodes both alike
  * @param cutsTimes whether a time loses the digits that its column cannot hold
  * @param ignoresRecord whether recorded lengths and dates do not apply: {@code record_types=off}
+ * @param givesUpHistory whether a new column may cost a live view its history
  * @param unchecked null unless a plain sender has left rows to the checks of the send loop
  */
 public record ConversionRules(
@@ -41,12 +42,16 @@ public record ConversionRules(
     Set<String> givenAsNull,
     boolean cutsTimes,
     boolean ignoresRecord,
+    boolean givesUpHistory,
     UncheckedRows unchecked) {
   /** A key of the stored form that is left out while it is false. */
   public static final String CUTS_TIMES = "cuts_times";
 
   /** A key of the stored form that is left out while it is false. */
   public static final String IGNORES_RECORD = "ignores_record";
+
+  /** A key of the stored form that is left out while it is false. */
+  private static final String GIVES_UP_HISTORY = "gives_up_history";
 
   /** A key of the stored form that is left out while it is empty. */
   public static final String GIVEN_AS_NULL = "given_as_null";
@@ -127,6 +132,13 @@ public record ConversionRules(
     return copy.build();
   }
 
+  /** Returns a copy that gives up the history of live views if asked to. */
+  public ConversionRules givingUpHistory(boolean givesUp) {
+    RulesDraft copy = new RulesDraft(this);
+    copy.givesUpHistory = givesUpHistory || givesUp;
+    return copy.build();
+  }
+
   /** Returns a copy for an interface that lacks the sink's options. */
   public ConversionRules withoutOptions() {
     RulesDraft copy = new RulesDraft(this);
@@ -155,6 +167,7 @@ public record ConversionRules(
     copy.namesOptions = later.namesOptions;
     copy.givenAsNull = union(givenAsNull, later.givenAsNull);
     copy.cutsTimes = cutsTimes || later.cutsTimes;
+    copy.givesUpHistory = givesUpHistory || later.givesUpHistory;
     return copy.build();
   }
 
@@ -181,6 +194,9 @@ public record ConversionRules(
     }
     if (ignoresRecord) {
       map.put(IGNORES_RECORD, "true");
+    }
+    if (givesUpHistory) {
+      map.put(GIVES_UP_HISTORY, "true");
     }
     if (unchecked != null) {
       map.putAll(unchecked.toMap());
@@ -212,6 +228,7 @@ public record ConversionRules(
     stored.givenAsNull = Set.copyOf(entries(map, GIVEN_AS_NULL));
     stored.cutsTimes = Boolean.parseBoolean(map.get(CUTS_TIMES));
     stored.ignoresRecord = Boolean.parseBoolean(map.get(IGNORES_RECORD));
+    stored.givesUpHistory = Boolean.parseBoolean(map.get(GIVES_UP_HISTORY));
     stored.unchecked = UncheckedRows.fromMap(map);
     return stored.build();
   }

@@ -17,6 +17,7 @@ final class RulesDraft {
   Set<String> givenAsNull = Set.of();
   boolean cutsTimes;
   boolean ignoresRecord;
+  boolean givesUpHistory;
   UncheckedRows unchecked;
 
   /** Starts from rules that allow no lossy conversion. */
@@ -34,6 +35,7 @@ final class RulesDraft {
     givenAsNull = from.givenAsNull();
     cutsTimes = from.cutsTimes();
     ignoresRecord = from.ignoresRecord();
+    givesUpHistory = from.givesUpHistory();
     unchecked = from.unchecked();
   }
 
@@ -50,6 +52,7 @@ final class RulesDraft {
         givenAsNull,
         cutsTimes,
         ignoresRecord,
+        givesUpHistory,
         unchecked);
   }
 }

@@ -281,8 +281,8 @@ public enum WarningCode {
       "Run the statements in the message. See `views.md`."),
   VIEW_ROWS_LOST(
       Kind.LOSS,
-      "An append has made QuestDB refresh buckets whose source rows may have expired.",
-      "Check the buckets that the message names. See `views.md`."),
+      "An append has made QuestDB refresh a view for times whose source rows may have expired.",
+      "Check the times that the message names. See `views.md`."),
   VIEW_NOT_CHECKED(
       Kind.RISK,
       "The state or the query of a view could not be read.",

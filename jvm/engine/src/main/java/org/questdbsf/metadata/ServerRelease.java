@@ -80,6 +80,11 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
     return number > 0 && number < 10_003_000;
   }
 
+  /** Whether it may compute a live view again without its history; see {@link LiveHistory}. */
+  public boolean mayEraseLiveHistory() {
+    return number < 10_003_000;
+  }
+
   /** Whether it treats a table as missing for a login that has no grant on it, as 4.1 does. */
   public boolean hidesTables() {
     return mayHavePolicies && number >= 10_001_000;

@@ -74,7 +74,7 @@ public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
       check.recordIn(setup.receipts());
       orphan.target().get().tables().stream()
           .map(setup.amendment())
-          .map(spec -> spec.ignoringRecord(!config.recordTypes()))
+          .map(spec -> spec.ignoringRecord(!config.recordTypes()).allowing(config.allowed()))
           .forEach(check::require);
       builder.target(orphan.target().get()).admission(check);
     }

@@ -286,7 +286,8 @@ final class PlainTables {
   /** See {@link Sender#createTable}. */
   boolean create(TableSpec spec, boolean connected) throws InterruptedException {
     Known known = known(spec.table());
-    TableSpec request = spec.ignoringRecord(ignoresRecord).recording(known.dates.types());
+    TableSpec request =
+        spec.ignoringRecord(ignoresRecord).allowing(allowed).recording(known.dates.types());
     boolean exists = connected && check.checkNow(request);
     if (exists) {
       SfException error =
@@ -343,7 +344,8 @@ final class PlainTables {
       known.uncheckedUntil = delivery.publishedFsn();
       known.inherited = stored;
     }
-    check.require(spec.with(spec.rules().with(unchecked(known))).ignoringRecord(ignoresRecord));
+    TableSpec resumed = spec.with(spec.rules().with(unchecked(known))).allowing(allowed);
+    check.require(resumed.ignoringRecord(ignoresRecord));
     known.required = true;
   }
 
@@ -459,7 +461,8 @@ final class PlainTables {
             ? TableSpec.leftToServer(table, columns, known.designated)
             : known.recorded.with(columns, known.designated);
     spec = spec.with(spec.rules().withNullsIn(known.givenAsNull()).with(unchecked(known)));
-    spec = spec.ignoringRecord(ignoresRecord(known)).recording(known.dates.types());
+    spec =
+        spec.ignoringRecord(ignoresRecord(known)).allowing(allowed).recording(known.dates.types());
     if (atOnce) {
       check.request(spec);
     } else {

@@ -17,6 +17,7 @@ import org.questdbsf.admission.TableSpec.Origin;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.metadata.TimeSpan;
@@ -81,6 +82,7 @@ final class PlainValues {
   private PlainRules rules;
   private final List<Guarded> guarded = new ArrayList<>();
   private final List<Integer> suspects = new ArrayList<>(); // new without a null, or not text
+  private final List<String> added = new ArrayList<>(); // new columns that have not passed yet
   private boolean lacksGuarded;
   private boolean protects;
   private Integer rowIds; // their place in the block, or -1; null if the table needs none
@@ -109,7 +111,7 @@ final class PlainValues {
         && (rowIds < 0 || rows.block().columns().get(rowIds).hasNulls(rows.from(), rows.to()))) {
       return rejected(rules.nullRowId());
     }
-    Verdict verdict = Verdict.PASSED;
+    Verdict verdict = added.isEmpty() ? Verdict.PASSED : checkAdded();
     for (int i = 0; verdict.error == null && i < suspects.size(); i++) {
       verdict = worse(verdict, checkGiven(rows, rows.block().columns().get(suspects.get(i))));
     }
@@ -128,6 +130,21 @@ final class PlainValues {
 
   private static Verdict worse(Verdict one, Verdict other) {
     return other.error != null || one.checked ? other : one;
+  }
+
+  /** Rejects only these rows, whereas the same rule in the send loop stops the sender. */
+  private Verdict checkAdded() throws InterruptedException {
+    List<SfException> errors = new ArrayList<>();
+    tables.inquire(
+        state,
+        server ->
+            LiveHistory.objectionToColumns(server.sql(), server.host(), server.table(), added)
+                .ifPresent(errors::add));
+    if (errors.isEmpty()) {
+      added.clear();
+      return Verdict.PASSED;
+    }
+    return rejected(errors.get(0));
   }
 
   private Verdict checkGiven(Rows rows, ColumnBuffer column) throws InterruptedException {
@@ -264,6 +281,7 @@ final class PlainValues {
     state = now;
     rules = new PlainRules(next.table(), table, zeros, allowed);
     suspects.clear();
+    added.clear();
     Map<String, Integer> places = new HashMap<>();
     for (ColumnBuffer column : next.columns()) {
       if (rules.fillsOnAdding(column.name(), column.type())
@@ -271,6 +289,12 @@ final class PlainValues {
         suspects.add(places.size());
       }
       places.put(Names.fold(column.name()), places.size());
+      if (table != null
+          && table.columnType(column.name()).isEmpty()
+          && !written.containsKey(Names.fold(column.name()))
+          && !LiveHistory.isGivenUp(allowed)) {
+        added.add(column.name());
+      }
     }
     rowIds = rules.needsRowIds() ? places.getOrDefault(Names.ROW_ID, -1) : null;
     guarded.clear();

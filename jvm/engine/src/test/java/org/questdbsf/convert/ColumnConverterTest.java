@@ -95,6 +95,7 @@ class ColumnConverterTest {
             Set.of("key"),
             true,
             true,
+            true,
             new UncheckedRows(
                 Set.of("key", "price"),
                 Set.of(QwpType.BYTE),

@@ -16,7 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
@@ -169,17 +171,32 @@ public final class ViewGuard {
       }
     }
     if (statement.isAlter() && NEW_METADATA.matcher(clause).matches()) {
-      checkLiveHistory(name);
+      checkDefinition(name);
     }
   }
 
-  private void checkLiveHistory(String name) throws SqlFailure, InterruptedException {
+  private void checkDefinition(String name) throws SqlFailure, InterruptedException {
     if (listed == null && (clause.startsWith("add ") || clause.startsWith("dedup"))) {
       long since = db.clock().nanoTime() - RECENT_LOOKUP.toNanos();
       listed = KnownViews.unlessUnrelated(db.sql(), db.host(), Names.fold(name), since);
     }
-    String when = "at a later write, once the table's definition has changed";
-    DefinitionChange.check(db, views(), name, when, allowed);
+    if (!views().liveOn(name).isEmpty()) {
+      TableDescription table = db.require(name);
+      Matcher ttl = TTL.matcher(clause);
+      boolean expires = ttl.matches() ? Long.parseLong(ttl.group(1)) > 0 : table.ttl().isPresent();
+      checkLiveHistory(table, expires, "alter");
+    }
+  }
+
+  private void checkLiveHistory(TableDescription table, boolean expires, String change)
+      throws SqlFailure, InterruptedException {
+    if (!LiveHistory.isGivenUp(allowed) && !views().liveOn(table.name()).isEmpty()) {
+      Optional<SfException> objection =
+          LiveHistory.objection(db.sql(), db.host(), table, expires, change);
+      if (objection.isPresent()) {
+        throw objection.get();
+      }
+    }
   }
 
   private void leave(String table, List<MaterializedView> views, String why) {
@@ -295,6 +312,7 @@ public final class ViewGuard {
         removal.lookBefore(
             db.sql(), db.host(), TableCache.of(db.sql(), db.host()).entry(table.name()));
     if (before.isEmpty()) {
+      checkLiveHistory(table, /* expires= */ true, "remove partitions of");
       return BaseChange.of(Change.DELETES, RowSet.of(TimeRanges.all())).asRetention();
     }
     List<String> all = before.get().withRows();
@@ -303,6 +321,10 @@ public final class ViewGuard {
         !removed.isEmpty()
             && removed.size() < all.size()
             && removed.equals(all.subList(0, removed.size()));
+    if (isRetention) {
+      // Nothing shows whether the definition has changed already, as by a SYMBOL that has grown.
+      checkLiveHistory(table, /* expires= */ true, "remove the oldest partitions of");
+    }
     boolean staysValid =
         db.release().keepsViewsValid() || removal.action() == PartitionChange.Action.FORCE_DROP;
     if (staysValid && (isRetention || removed.isEmpty())) {

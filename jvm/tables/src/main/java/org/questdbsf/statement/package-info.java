@@ -11,8 +11,7 @@
  * <p>{@code StatementSources} first waits for what the statement reads, {@code StatementHazards}
  * looks for forms that cost rows, and {@code StatementViews} lets the materialized views follow,
  * unless the {@link org.questdbsf.statement.ViewGuard} has rejected the statement. {@code
- * ViewSetup} creates a job's views. {@code DefinitionChange} protects the history of live views,
- * also from a write that adds columns.
+ * ViewSetup} creates a job's views.
  *
  * <p>Must not depend on: anything that only writes use.
  */

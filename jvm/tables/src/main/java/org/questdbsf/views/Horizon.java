@@ -2,6 +2,8 @@ package org.questdbsf.views;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Optional;
 import org.questdbsf.error.Warning;
@@ -29,6 +31,10 @@ record Horizon(
     History history) {
   record History(Instant start, Instant end) {}
 
+  /** A live view has a result for each row. */
+  private static final BucketLength ONE_ROW =
+      new BucketLength(1, ChronoUnit.MICROS, ZoneOffset.UTC);
+
   static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
       throws SqlFailure, InterruptedException {
@@ -54,7 +60,7 @@ record Horizon(
   private static Optional<History> history(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Retention own, Retention base)
       throws SqlFailure, InterruptedException {
-    BucketLength length = BucketLength.of(view.sql()).orElse(null);
+    BucketLength length = view.isLive() ? ONE_ROW : BucketLength.of(view.sql()).orElse(null);
     // The view is read first, or the buckets of a running backfill would pass for history.
     Instant oldest = length == null ? null : own.oldest(sql, host).orElse(null);
     Instant first = oldest == null ? null : base.firstPartition(sql, host).orElse(null);
@@ -94,24 +100,29 @@ record Horizon(
         .map(kept ->
             new Warning(
                 WarningCode.VIEW_ROWS_LOST,
-                ("Materialized view '%s' may have wrong aggregates in the buckets that begin"
-                        + " from %s to before %s. This write has rows for them, and QuestDB"
+                ("%s from %s to before %s. This write has rows for them, and QuestDB"
                         + " computes them without the rows that the TTL of '%s' has removed by"
                         + " then. A stream reports this only once. Give the base a longer TTL in"
                         + " advance (at least %s), or filter out late rows of that age. For a"
                         + " backlog, load it in full before you set the TTL.")
-                    .formatted(view.name(), bucket, kept, view.base(), ShortTtl.SAFE_TTL)))
+                    .formatted(doubt(), bucket, kept, view.base(), ShortTtl.SAFE_TTL)))
         .or(() -> historyEnd.map(end -> historyWarning(bucket, end)));
   }
 
   private Warning historyWarning(Instant bucket, Instant end) {
     return new Warning(
         WarningCode.VIEW_ROWS_LOST,
-        ("Materialized view '%s' may have wrong aggregates in the buckets that begin from"
-                + " %s to before %s. This write has rows for them, and QuestDB computes them"
+        ("%s from %s to before %s. This write has rows for them, and QuestDB computes them"
                 + " without the rows that '%s' no longer has, as after a shorter TTL. A stream"
                 + " reports this only once. Filter out late rows of that age, unless you are"
                 + " reloading those times in full.")
-            .formatted(view.name(), bucket, end, view.base()));
+            .formatted(doubt(), bucket, end, view.base()));
+  }
+
+  private String doubt() {
+    return view.title()
+        + (view.isLive()
+            ? " may have missing or wrong results for the times"
+            : " may have wrong aggregates in the buckets that begin");
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.views;
 
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.ViewCensus;
 import org.questdbsf.net.Endpoint;
@@ -22,9 +23,22 @@ public final class KnownViews {
    */
   public static ViewList unlessUnrelated(SqlOverHttp sql, Endpoint host, String table, long since)
       throws SqlFailure, InterruptedException {
+    return unless(sql, host, table, since, views -> views.over(table).isEmpty());
+  }
+
+  /** Whether a table has a valid live view. Usually only such a table costs a request. */
+  public static boolean hasLiveView(SqlOverHttp sql, Endpoint host, String table, long since)
+      throws SqlFailure, InterruptedException {
+    Predicate<ViewList> hasNone = views -> views.liveOn(table).isEmpty();
+    return !hasNone.test(unless(sql, host, table, since, hasNone));
+  }
+
+  private static ViewList unless(
+      SqlOverHttp sql, Endpoint host, String table, long since, Predicate<ViewList> hasNone)
+      throws SqlFailure, InterruptedException {
     KnownViews known = sql.server().host(host).part(KnownViews.class, KnownViews::new);
     Optional<ViewCensus> census = TableCache.of(sql, host).viewCensus(table, since);
-    if (census.isPresent() && known.rulesOut(census.get(), table)) {
+    if (census.isPresent() && known.rulesOut(census.get(), hasNone)) {
       return ViewList.none();
     }
     ViewList views = ViewList.of(sql, host);
@@ -35,11 +49,11 @@ public final class KnownViews {
     return views;
   }
 
-  private boolean rulesOut(ViewCensus census, String table) {
+  private boolean rulesOut(ViewCensus census, Predicate<ViewList> hasNone) {
     Listing listing = last;
     if (listing == null || !listing.census.equals(census)) {
       return census.count() == 0;
     }
-    return listing.views.over(table).isEmpty();
+    return hasNone.test(listing.views);
   }
 }

@@ -80,7 +80,7 @@ public final class ViewWatch {
     Map<String, List<Horizon>> horizons = new HashMap<>();
     for (MaterializedView view : views) {
       String table = Names.fold(all.withBases(List.of(view.name())).get(0).base());
-      if (!view.isInvalid() && !view.isLive()) {
+      if (!view.isInvalid()) {
         Horizon horizon = Horizon.of(sql, host, view, retentions);
         horizons.computeIfAbsent(table, unused -> new ArrayList<>()).add(horizon);
       }

@@ -1,7 +1,9 @@
 package org.questdbsf.staged;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.error.ErrorCode.TABLE_SUSPENDED;
 import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
@@ -14,14 +16,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.admission.AdmissionDenied;
+import org.questdbsf.admission.TableCheck;
+import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.LiveHistory;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.server.RowFilter;
+import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
-import org.questdbsf.statement.DefinitionChange;
 
 /** A read of a live view is current or fails, and a statement leaves it right or is rejected. */
 class LiveViewsTest extends WithDays {
@@ -123,7 +131,6 @@ class LiveViewsTest extends WithDays {
     execute("ALTER TABLE {} DROP COLUMN note");
     execute("ALTER TABLE {} ADD COLUMN w INT");
     execute("ALTER TABLE {} DROP COLUMN w");
-    execute("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
     assertEquals(List.of(), warnings);
   }
 
@@ -194,17 +201,56 @@ class LiveViewsTest extends WithDays {
   }
 
   @Test
-  void aWriteAddsNoColumnBesideHistory() throws Exception {
-    addColumn(List.of());
-    sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
-    assertRejected(VIEW_HISTORY_LOST, "new columns", () -> addColumn(List.of()));
-    addColumn(List.of("VIEW_HISTORY_LOST"));
+  void noStatementGivesAViewHistoryThatTheServerMayErase() {
+    for (String clause : List.of("SET TTL 90 DAYS", "DROP PARTITION LIST '2026-01-10'")) {
+      assertRejected(VIEW_HISTORY_LOST, "going to", () -> execute("ALTER TABLE {} " + clause));
+    }
+    sql("ALTER TABLE {} SET TTL 90 DAYS");
+    for (String clause : List.of("ADD COLUMN w INT", "DEDUP ENABLE UPSERT KEYS(ts, k)")) {
+      assertRejected(VIEW_HISTORY_LOST, "going to", () -> execute("ALTER TABLE {} " + clause));
+    }
+    execute("ALTER TABLE {} SET TTL 0 DAYS");
+    execute("ALTER TABLE {} ADD COLUMN w INT");
   }
 
-  private void addColumn(List<String> allowed) throws InterruptedException {
+  @Test
+  void aLaterReleaseKeepsHistory() {
+    gateway.rewrite = body -> body.replaceAll("(?<=Information: QuestDB )[^,]+", "10.3.0");
+    execute("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
+    execute("ALTER TABLE {} SET TTL 90 DAYS");
+    assertDoesNotThrow(() -> admit("w", Allowed.NONE));
+    assertEquals(List.of(), warnings);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DROP PARTITION LIST '2026-01-10'", "SET TTL 90 DAYS"})
+  void noFrameAddsAColumnBesideHistory(String clause) throws Exception {
+    admit("w", Allowed.NONE);
+    sql("ALTER TABLE {} " + clause);
+    admit("v", Allowed.NONE);
+    AdmissionDenied denied = assertThrows(AdmissionDenied.class, () -> admit("w", Allowed.NONE));
+    assertEquals(
+        List.of(true, VIEW_HISTORY_LOST), List.of(denied.terminal(), denied.error().code()));
+    admit("w", new Allowed(Set.of(VIEW_HISTORY_LOST)));
+  }
+
+  private void admit(String column, Allowed lifted) throws AdmissionDenied, InterruptedException {
+    TableCheck check = new TableCheck(gateway.client("", EngineContext.shared()));
+    check.require(TableSpec.builder(table).column(column, QwpType.LONG).build().allowing(lifted));
+    check.admit(gateway.endpoint());
+  }
+
+  @Test
+  void historyEndsWithTheLastRowThatTheTableLacks() throws Exception {
+    assertEquals(Long.MIN_VALUE, history().endMicros());
+    sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-10', '2026-01-11'");
+    assertEquals(value("SELECT '2026-01-11T23:00'::timestamp::long"), history().endMicros());
+  }
+
+  private LiveHistory history() throws Exception {
     SqlOverHttp sql = gateway.client("", EngineContext.shared());
-    long now = sql.context().clock().nanoTime();
-    DefinitionChange.checkWrite(sql, gateway.endpoint(), table, now, Allowed.of(allowed));
+    TableDescription base = new StagingSql(sql, gateway.endpoint(), 60_000).require(table);
+    return LiveHistory.of(sql, gateway.endpoint(), base).orElseThrow();
   }
 
   @Test

@@ -59,6 +59,17 @@ class ViewWatchTest extends WithDays {
   }
 
   @Test
+  void aRowInTheHistoryOfALiveViewIsNamed() throws Exception {
+    create("");
+    sql("CREATE TABLE {}_v AS (SELECT * FROM {}) TIMESTAMP(ts) PARTITION BY DAY WAL");
+    server.awaitApplied(table + "_v");
+    new ImitatedLiveView(gateway, table);
+    sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-10'");
+    look();
+    assertHorizon("2026-01-10T23:00:01Z", "Live view '{}_v'");
+  }
+
+  @Test
   void aRowInAPartlyExpiredBucketIsNamed() throws Exception {
     create("");
     createView(

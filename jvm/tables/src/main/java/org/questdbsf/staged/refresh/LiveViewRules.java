@@ -1,7 +1,6 @@
 package org.questdbsf.staged.refresh;
 
 import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
-import static org.questdbsf.error.ErrorCode.VIEW_LEFT_STALE;
 import static org.questdbsf.metadata.Sql.identifier;
 
 import java.time.Instant;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.questdbsf.error.Allowed;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.sqltext.WindowQuery;
@@ -33,9 +33,9 @@ import org.questdbsf.views.MaterializedView;
  * has, unless the base has deduplication keys. From 10.3 on, any repair may be limited to some keys
  * and periods, so no removal is known to reach the view.
  */
-public record LiveViewRules(StagingSql db, MaterializedView view, Partitions base) {
+record LiveViewRules(StagingSql db, MaterializedView view, Partitions base) {
   /** Looks the view's base up. */
-  public static LiveViewRules of(StagingSql db, MaterializedView view)
+  static LiveViewRules of(StagingSql db, MaterializedView view)
       throws SqlFailure, InterruptedException {
     return new LiveViewRules(db, view, new Partitions(db, db.require(view.base())));
   }
@@ -142,7 +142,7 @@ public record LiveViewRules(StagingSql db, MaterializedView view, Partitions bas
    *
    * @param when ends the sentence "QuestDB would erase them"
    */
-  public void requireNoHistoryIn(TimeRanges times, String when, Allowed allowed)
+  void requireNoHistoryIn(TimeRanges times, String when, Allowed allowed)
       throws SqlFailure, InterruptedException {
     rejectHistoryIn(times, "erase them " + when, allowed);
   }
@@ -161,7 +161,7 @@ public record LiveViewRules(StagingSql db, MaterializedView view, Partitions bas
 
   private void rejectHistoryIn(TimeRanges times, String effect, Allowed allowed)
       throws SqlFailure, InterruptedException {
-    if (allowed.lifts(VIEW_HISTORY_LOST) || allowed.lifts(VIEW_LEFT_STALE) || times.isEmpty()) {
+    if (LiveHistory.isGivenUp(allowed) || times.isEmpty()) {
       return;
     }
     // The view is read first, or the newest rows of a live feed could seem to have no source.

@@ -5,6 +5,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.RetentionFloor;
 import org.questdbsf.admission.TooOld;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
@@ -14,7 +15,8 @@ import org.questdbsf.spark.write.plan.LaneSettings;
 /**
  * The range of designated timestamps that a table accepts. QuestDB refuses a whole frame for one
  * time before 1970 or after 9999. It acknowledges and then discards rows older than the table's
- * TTL, and those of read-only partitions. This class refuses all of them row by row.
+ * TTL, and those of read-only partitions. A row in the history of a live view erases that history.
+ * This class refuses all of them row by row.
  */
 public final class DesignatedRange {
   private static final long NANOS_IN_MICRO = 1000;
@@ -32,6 +34,7 @@ public final class DesignatedRange {
   private final long floorAtStart;
   private final ReadOnlyPartitions readOnly;
   private final long writableFrom;
+  private final LiveHistory history;
   private long floor;
   private boolean ttlKnown;
   private long newestAtRefresh;
@@ -50,6 +53,7 @@ public final class DesignatedRange {
     this.floor = floorAtStart;
     this.readOnly = times.readOnly();
     this.writableFrom = readOnly.writableFrom();
+    this.history = times.history();
     boolean nanos = type == QwpType.TIMESTAMP_NANOS;
     this.unitsInMicro = nanos ? NANOS_IN_MICRO : 1;
     this.latest = nanos ? QwpLimits.MAX_DESIGNATED_NANOS : QwpLimits.MAX_DESIGNATED_MICROS;
@@ -59,7 +63,7 @@ public final class DesignatedRange {
   /**
    * Checks one time in the column's unit.
    *
-   * @throws org.questdbsf.error.SfException VALUE_INVALID
+   * @throws org.questdbsf.error.SfException VALUE_INVALID or VIEW_HISTORY_LOST
    */
   void check(long time) {
     if (time < 0) {
@@ -88,6 +92,9 @@ public final class DesignatedRange {
               + RetentionFloor.reason(instant(time), instant(floor * unitsInMicro))
               + ". QuestDB discards whole partitions, so it may still have rows of this age. An"
               + " overwrite that leaves them out removes them");
+    }
+    if (micros <= history.endMicros()) {
+      throw history.lateRow(micros);
     }
   }
 

@@ -242,10 +242,7 @@ public final class LaneTables {
       binding = last.binding;
     } else {
       TableBlock emptyBlock = block != null ? block : sender.newBlock(table);
-      var acceptedTimes =
-          new LaneSettings.Times(
-              timesAtStart.ttlFloorMicros(), readOnly, timesAtStart.takesExpired());
-      binding = newBinding(emptyBlock, plan, settings, acceptedTimes);
+      binding = newBinding(emptyBlock, plan, settings, timesAtStart.with(readOnly));
     }
     bindingsByTable.put(table, new CachedBinding(binding, state, readOnly, oldRowsUnchecked));
     return binding;

@@ -17,6 +17,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
@@ -70,21 +71,32 @@ public record LaneSettings(
     implements Serializable {
 
   /**
-   * The oldest time that a table's TTL keeps, and its read-only partitions.
+   * The oldest time that a table's TTL keeps, its read-only partitions and its views' history.
    *
    * @param takesExpired for the repeat of a stored version, whose rows may have expired since
    */
-  public record Times(long ttlFloorMicros, ReadOnlyPartitions readOnly, boolean takesExpired)
+  public record Times(
+      long ttlFloorMicros, ReadOnlyPartitions readOnly, LiveHistory history, boolean takesExpired)
       implements Serializable {
     public static final Times ALL = new Times(RetentionFloor.NONE, ReadOnlyPartitions.NONE);
 
     public Times(long ttlFloorMicros, ReadOnlyPartitions readOnly) {
-      this(ttlFloorMicros, readOnly, /* takesExpired= */ false);
+      this(ttlFloorMicros, readOnly, LiveHistory.NONE, /* takesExpired= */ false);
+    }
+
+    /** These times with other read-only partitions. */
+    public Times with(ReadOnlyPartitions partitions) {
+      return new Times(ttlFloorMicros, partitions, history, takesExpired);
+    }
+
+    /** These times without a view's history. */
+    public Times after(LiveHistory kept) {
+      return new Times(ttlFloorMicros, readOnly, kept, takesExpired);
     }
 
     /** These times without the TTL. */
     public Times withExpired() {
-      return new Times(RetentionFloor.NONE, readOnly, /* takesExpired= */ true);
+      return new Times(RetentionFloor.NONE, readOnly, LiveHistory.NONE, /* takesExpired= */ true);
     }
   }
 

@@ -18,6 +18,7 @@ import org.questdbsf.convert.ConversionOptions;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.CommitOn;
@@ -236,6 +237,7 @@ public final class SenderSettings {
   public static ConversionRules rules(SfOptions options) {
     // FlatSchema has already put the columns' own names into the options.
     return ConversionOptions.rules(key -> given(options, key), name -> name)
+        .givingUpHistory(LiveHistory.isGivenUp(options.allowed()))
         .ignoringRecord(!options.on(SfOption.RECORD_TYPES));
   }
 

@@ -16,6 +16,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
@@ -47,7 +48,6 @@ import org.questdbsf.spark.write.plan.SenderSettings;
 import org.questdbsf.spark.write.plan.TaskSlots;
 import org.questdbsf.spark.write.plan.TextColumns;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.statement.DefinitionChange;
 import org.slf4j.Logger;
 
 /**
@@ -358,6 +358,9 @@ public final class StartCheck {
       partitions.settle(new ServerTables(config.connectSettings()), target.admitted(), replaced);
     }
     checkValues(reach);
+    if (appends && live != null && !LiveHistory.isGivenUp(options.allowed())) {
+      target.protectLiveHistory(); // a write that replaces rows has its own rules
+    }
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();
     }
@@ -394,10 +397,6 @@ public final class StartCheck {
             : replaced instanceof Replaced.All;
     if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
       rules.checkNewColumns();
-      if (live != null && !spec.additionsTo(table).isEmpty()) {
-        DefinitionChange.checkWrite(
-            target.sql(), target.server(), table.name(), target.lookupBegan(), options.allowed());
-      }
     }
     if (reach == Reach.READ && !streaming && enclosing == null) {
       rules.checkZeros(/* resumes= */ false);

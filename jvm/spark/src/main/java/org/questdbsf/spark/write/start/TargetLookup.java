@@ -17,6 +17,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
+import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
@@ -25,6 +26,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
@@ -32,6 +34,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.staged.recovery.SwapRecovery;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
+import org.questdbsf.views.KnownViews;
 import org.slf4j.Logger;
 
 /**
@@ -153,6 +156,18 @@ final class TargetLookup {
               check.known().get(spec.table()).readOnly());
     } catch (AdmissionDenied e) {
       postpone(e);
+    }
+  }
+
+  /** After {@link #admit}: leaves the history of the table's live views out of {@link #times}. */
+  void protectLiveHistory() throws InterruptedException {
+    String table = Names.fold(live().name());
+    try {
+      if (times != null && KnownViews.hasLiveView(sql(), server, table, lookupBegan)) {
+        times = times.after(LiveHistory.of(sql(), server, live()).orElse(LiveHistory.NONE));
+      }
+    } catch (SqlFailure e) {
+      LOG.info("Cannot check the live views of table '{}': {}", table, e.describe());
     }
   }
 
