@@ -166,7 +166,7 @@ def test_no_write_erases_history(spark, server, table, catalog):
         append(23, table=table)
     with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*first partition"):
         spark.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
-    append(30, table=table)  # a late row, after which a changed definition would show
+    append(31, table=table)  # a late row, after which a changed definition would show
     assert spark.table(f"{catalog}.{table}_v").count() == 72
     append(23, "1 extra", table=table, allow="VIEW_HISTORY_LOST")
     server.assert_count(table, 49)
