@@ -194,11 +194,7 @@ def _start_until_commit(trial: Trial) -> CommitRelay:
 
 
 def _finish_without_commit(trial: Trial, relay: CommitRelay) -> None:
-    if trial.cell.path == cells.STAGED:
-        # A whole copy at this moment would pass for the INSERT.
-        trial.copy_rows(below=rows.WIDE[len(rows.WIDE) // 2])
-    else:
-        trial.copy_rows()
+    trial.copy_rows()
     relay.cut_client()
     trial.finish()
 

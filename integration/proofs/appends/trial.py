@@ -64,12 +64,12 @@ class Trial(ExitStack):
         if cell.path != DIRECT:
             self.copy_rows()
 
-    def copy_rows(self, below: int = 2**62) -> None:
-        """Another writer inserts rows that are identical to those of the append, up to an id."""
+    def copy_rows(self) -> None:
+        """Another writer inserts rows that are identical to those of the append."""
         self.setup.server.sql(
-            f"INSERT INTO {self.cell.name} SELECT * FROM {self._source.name} WHERE id < {below}"
+            f"INSERT INTO {self.cell.name} SELECT * FROM {self._source.name}"
         )
-        self._expected.update(row for row in self._source.expected if row[1] < below)
+        self._expected.update(self._source.expected)
 
     def relay(self) -> LossyRelay:
         """Puts a relay before the server. Cells without one share an address, and so their pooled writers."""

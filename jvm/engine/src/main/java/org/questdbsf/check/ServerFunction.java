@@ -59,7 +59,8 @@ enum ServerFunction {
   READERS(
       "reader_pool()",
       "SELECT table_name, last_access_timestamp FROM reader_pool() LIMIT 1",
-      "Without it, a large append whose answer is lost fails with OUTCOME_UNKNOWN"),
+      "Without it, a staged append whose INSERT never reaches the server fails with"
+          + " OUTCOME_UNKNOWN"),
   DATA_ID(
       "current_data_id()",
       "SELECT systimestamp(), current_data_id()",
@@ -67,7 +68,7 @@ enum ServerFunction {
   START_TIME(
       "pg_postmaster_start_time()",
       "SELECT pg_postmaster_start_time()",
-      "Finding the recorded types of a rebased table needs it"),
+      "A commit whose answer is lost needs it, and so do the recorded types of a rebased table"),
   PARAMETERS(
       "SHOW PARAMETERS",
       "SELECT property_path, value FROM (SHOW PARAMETERS) LIMIT 1",

@@ -505,10 +505,10 @@ public final class WalMetadata {
         .formatted(age, writesAfter(table, 0), millis);
   }
 
-  /** Has a row if the server remembers a read, after a time, of a table with this prefix. */
-  public static String readsSql(String prefix, long afterMicros) {
-    return "SELECT 1 FROM reader_pool() WHERE starts_with(table_name, %s) AND last_access_timestamp::long > %sL"
-        .formatted(literal(prefix), afterMicros);
+  /** The time of the last read that the server remembers of a table with this prefix, or null. */
+  public static String lastReadSql(String prefix) {
+    return "SELECT max(last_access_timestamp::long) FROM reader_pool() WHERE starts_with(table_name, %s)"
+        .formatted(literal(prefix));
   }
 
   /** The query for the number of the first transaction that a WAL still has. */

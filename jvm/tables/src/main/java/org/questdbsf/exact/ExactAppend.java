@@ -358,9 +358,9 @@ public final class ExactAppend {
     TableDescription staging = staged.require(db);
     StagedRows checked = staged.verified(db, staging);
     rows.checkTable(part);
-    StagedInsert insert = StagedInsert.plan(db, checked, staging, part.table());
-    markers.forgetCount(part.table()); // the witnesses need a count from just before the statement
     TimeSpan ofServer = part.times().isEmpty() ? StagedRows.timesIn(db, staging) : TimeSpan.NONE;
+    StagedInsert insert = StagedInsert.plan(db, checked, staging, part.table()); // the last read
+    markers.forgetCount(part.table()); // the witnesses need a count from just before the statement
     Marker marker = intents(List.of(part), ofServer).get(0).staged(insert);
     markers.record(key, marker);
     if (!isAlone(outcomes, List.of(marker))) {

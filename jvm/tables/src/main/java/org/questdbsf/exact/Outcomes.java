@@ -20,7 +20,10 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.staged.server.StagingSql;
 
-/** Finds out what has become of attempts. Once it has answered, none of them can store any rows. */
+/**
+ * Finds out what has become of attempts. Once it has answered, none of them can store any rows,
+ * unless its state is still STAGED.
+ */
 final class Outcomes {
   /** A server that makes no progress for so long, in a commit or with a log, has failed. */
   private static final long STALL_MILLIS = 60_000;
@@ -142,7 +145,7 @@ final class Outcomes {
   private boolean mayBeCommitting(Collection<Marker> steps)
       throws SqlFailure, InterruptedException {
     long begun = lastMicros(steps, Set.of(State.BEGUN));
-    return begun > 0 && begun > serverStart(db);
+    return begun > 0 && begun > db.startMicros();
   }
 
   private static long lastMicros(Collection<Marker> steps, Set<State> states) {
@@ -151,11 +154,6 @@ final class Outcomes {
         .mapToLong(Marker::micros)
         .max()
         .orElse(0);
-  }
-
-  /** When the server's process began, in microseconds. */
-  static long serverStart(StagingSql db) throws SqlFailure, InterruptedException {
-    return db.sumOfFirstColumn("SELECT pg_postmaster_start_time()::long");
   }
 
   /** The furthest step of each attempt, oldest first. */

@@ -157,13 +157,17 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
   /** Whether the table has the rows of an attempt that may have stored them. If not, voids it. */
   boolean confirm(Marker marker, Part part) throws SqlFailure, InterruptedException {
     boolean isCommitted = marker.state() == State.COMMITTED;
+    boolean mayStillCommit = marker.state() == State.STAGED;
     Presence found = stored.presence(marker, part);
     String cause =
         isCommitted
             ? "an attempt has stored it, but its rows may have been removed since"
-            : "an attempt was interrupted while the server committed it";
+            : mayStillCommit
+                ? "the answer to its INSERT is lost, and a server with a slow disk may still commit"
+                      + " it"
+                : "an attempt was interrupted while the server committed it";
     if (found == Presence.ALL && isCommitted
-        || found != Presence.NONE && userSkips(part, cause, found)) {
+        || (found != Presence.NONE || mayStillCommit) && userSkips(part, cause, found)) {
       stored.release(part);
       return true;
     }

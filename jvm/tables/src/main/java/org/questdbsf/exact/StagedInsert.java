@@ -17,13 +17,13 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.LostInsert;
 import org.questdbsf.staged.server.StagingSql;
 import org.questdbsf.staged.server.TimeRanges;
 
@@ -32,7 +32,8 @@ import org.questdbsf.staged.server.TimeRanges;
  *
  * <p>SQL cannot commit a marker with the rows. So a few staged rows serve as <i>witnesses</i>:
  * their copies in the table are counted before the statement, and again if its answer is lost.
- * Another writer may store the same rows, so they count only if the server has run the statement.
+ * Another writer may store the same rows, so they count only if they came in one transaction.
+ * {@link LostInsert} says when the statement may be sent again.
  *
  * @param witnesses their numbers
  * @param before their copies in the table; negative if the table was suspended
@@ -40,9 +41,6 @@ import org.questdbsf.staged.server.TimeRanges;
  */
 record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long micros) {
   private static final int WITNESSES = 8;
-
-  /** Ends the name of a fenced staging table whose statement has run. */
-  private static final String RAN = "_ran";
 
   /** After this time without an answer, the outcome is looked up. The statement may go on. */
   private static final int ANSWER_MILLIS = 600_000;
@@ -159,55 +157,46 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
    * Stops the statement from beginning, waits for its end, and judges it.
    *
    * @param isUntouched tells whether the table has lost no rows since the marker
-   * @return COMMITTED, VOID, or the marker's state if that cannot be told
+   * @return COMMITTED or VOID; else BEGUN if the statement is over, and STAGED if it may not be
    */
   State outcome(StagingSql db, Marker last, SqlOverHttp.Statements<Boolean> isUntouched)
       throws SqlFailure, InterruptedException {
-    boolean hasRun = fence(db, last.attempt());
-    db.awaitInsertsFrom(rows.stem());
+    fence(db, last.attempt());
+    LostInsert lost = new LostInsert(db, rows.stem(), micros);
+    if (lost.hasNotBegun()) {
+      return State.VOID;
+    }
     TableDescription staging = rows.find(db).orElse(null);
-    TableDescription target = db.find(last.table()).orElse(null);
-    if (staging == null
-        || target == null
-        || before < 0
-        || !Outcomes.awaitLogged(db, target.name())) {
-      return last.state();
+    String table = db.find(last.table()).map(TableDescription::name).orElse(null);
+    if (table == null) {
+      return State.BEGUN; // it cannot reach a later table of that name
     }
-    target = db.require(last.table()); // with the columns that its log has added
-    long rise = copiesIn(db, staging, target) - before;
-    if (rise > 0 && hasAllRows(db, staging, target) && rise >= copiesAmongAccepted(db, staging)) {
-      return hasRun && hasTransactionOfItsSize(db, last, staging) ? State.COMMITTED : last.state();
+    if (staging == null || before < 0 || !Outcomes.awaitLogged(db, table)) {
+      return lost.wasEndedByRestart() ? State.BEGUN : State.STAGED;
     }
-    return target.ttl().isEmpty() && isUntouched.run() ? State.VOID : last.state();
+    boolean isOver = lost.wasEndedByRestart(); // first, so that the rows cannot arrive in between
+    if (lost.awaitRows(table, () -> hasArrived(db, staging, table))) {
+      return hasTransactionOfItsSize(db, last, staging) ? State.COMMITTED : State.STAGED;
+    } else if (!isOver) {
+      return State.STAGED;
+    }
+    return db.require(table).ttl().isEmpty() && isUntouched.run() ? State.VOID : State.BEGUN;
   }
 
-  /**
-   * Renames the staging table, and tells whether the statement had begun. The new name keeps that
-   * answer, because the comparisons that follow read the table too.
-   */
-  private boolean fence(StagingSql db, long attempt) throws SqlFailure, InterruptedException {
+  private boolean hasArrived(StagingSql db, TableDescription staging, String table)
+      throws SqlFailure, InterruptedException {
+    Outcomes.awaitLogged(db, table);
+    TableDescription target = db.require(table); // with the columns that its log has added
+    long rise = copiesIn(db, staging, target) - before;
+    return rise > 0 && hasAllRows(db, staging, target) && rise >= copiesAmongAccepted(db, staging);
+  }
+
+  /** Renames the staging table, so that a delayed request finds none. */
+  private void fence(StagingSql db, long attempt) throws SqlFailure, InterruptedException {
     String name = rows.currentName(db).orElse(null);
     String fenced = rows.stem() + "_" + Long.toHexString(attempt);
-    if (name == null || name.startsWith(fenced)) {
-      return (fenced + RAN).equals(name);
-    }
-    boolean hasBegun = wasRead(db);
-    db.rows(statement("RENAME TABLE %s TO %s", name, hasBegun ? fenced + RAN : fenced));
-    return hasBegun;
-  }
-
-  /**
-   * An INSERT that has begun goes on without its client. The server forgets the staging table's
-   * reader when it restarts, or after a few idle minutes.
-   */
-  private boolean wasRead(StagingSql db) throws SqlFailure, InterruptedException {
-    try {
-      return !db.rows(WalMetadata.readsSql(rows.stem(), micros)).isEmpty();
-    } catch (SqlFailure e) {
-      if (e.isDenied() || e.isUnknownFunction()) {
-        return false;
-      }
-      throw e;
+    if (name != null && !name.startsWith(fenced)) {
+      db.rows(statement("RENAME TABLE %s TO %s", name, fenced));
     }
   }
 

@@ -105,7 +105,7 @@ record StoredRows(
       throws SqlFailure, InterruptedException {
     return marker.state() == State.COMMITTED
         && history.ownAttempts.contains(marker.attempt())
-        && marker.micros() > Outcomes.serverStart(db);
+        && marker.micros() > db.startMicros();
   }
 
   private Presence compare(Marker marker, Part part, RowMatches matches, List<String> values)

@@ -73,6 +73,6 @@ public final class TemporaryTables {
     long now = db.nowMicros();
     return last == 0
         || now - last > TimeUnit.SECONDS.toMicros(RETENTION.toSeconds())
-            && now - Outcomes.serverStart(db) > AFTER_START_MICROS;
+            && now - db.startMicros() > AFTER_START_MICROS;
   }
 }

@@ -12,6 +12,7 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.staged.server.Checksums;
+import org.questdbsf.staged.server.LostInsert;
 import org.questdbsf.staged.server.Partitions;
 import org.questdbsf.staged.server.RowSet;
 import org.questdbsf.staged.server.StagingSql;
@@ -121,18 +122,21 @@ public record RowCopy(
    * therefore tell whether the copy has run.
    */
   public void copyIntoEmptyRange(RowSet part) throws SqlFailure, InterruptedException {
+    var lost = new LostInsert(db, rows.staging(), db.nowMicros());
     try {
       send(part.times().shortened()); // no staged row lies between the ranges
     } catch (SqlFailure e) {
-      boolean onlyAnswerWasLost = e.mayHaveRun() && hasArrivedAfterAll(part);
+      boolean onlyAnswerWasLost =
+          e.mayHaveRun()
+              && !lost.hasNotBegun()
+              && lost.awaitRows(destination.name(), () -> hasArrived(part));
       if (!onlyAnswerWasLost) {
         throw e;
       }
     }
   }
 
-  private boolean hasArrivedAfterAll(RowSet part) throws SqlFailure, InterruptedException {
-    db.awaitInsertsFrom(rows.staging()); // an insert goes on when its client is gone
+  private boolean hasArrived(RowSet part) throws SqlFailure, InterruptedException {
     long found = db.counts().count(destination, part);
     return found != 0 && found == countStaged(part.times());
   }

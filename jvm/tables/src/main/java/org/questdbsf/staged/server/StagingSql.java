@@ -315,6 +315,11 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
     return sumOfFirstColumn("SELECT cast(now() AS long)");
   }
 
+  /** When the server's process began, in microseconds. */
+  public long startMicros() throws SqlFailure, InterruptedException {
+    return sumOfFirstColumn("SELECT pg_postmaster_start_time()::long");
+  }
+
   /** The sum of a quick query's first column; 0 without rows. */
   public long sumOfFirstColumn(String query) throws SqlFailure, InterruptedException {
     return rows(query).stream().mapToLong(row -> row.get(0) instanceof Long n ? n : 0).sum();
@@ -395,8 +400,8 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
 
   /**
    * Waits until no insert reads a staging table. An insert goes on when its client is gone, and
-   * commits just after leaving {@code query_activity()}, so several polls in a row must be quiet.
-   * The wait has no limit.
+   * usually commits just after leaving {@code query_activity()}, so several polls in a row must be
+   * quiet. The wait has no limit. A slow commit can outlast it; see {@link LostInsert}.
    */
   public void awaitInsertsFrom(String staging) throws SqlFailure, InterruptedException {
     String running =

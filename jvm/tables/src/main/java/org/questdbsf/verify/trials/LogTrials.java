@@ -214,7 +214,9 @@ final class LogTrials {
     Expect.that(!box.query(itself).isEmpty(), "a running query in query_activity()", "none");
     long before = (Long) box.query("SELECT systimestamp()::long").get(0).get(0);
     box.query("SELECT * FROM " + Sql.identifier(table));
-    boolean showsRead = !box.query(WalMetadata.readsSql(table, before)).isEmpty();
+    boolean showsRead =
+        box.query(WalMetadata.lastReadSql(table)).get(0).get(0) instanceof Long last
+            && last > before;
     Expect.that(showsRead, "a finished query's table in reader_pool()", "none");
 
     String guarded = "SELECT x FROM " + db.floors().guard(table) + "long_sequence(1)";

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
@@ -79,16 +81,71 @@ class ExactCommitTest extends ExactFixture {
   void aFeedOfTheSameRowsDoesNotPassForALostInsert() throws Exception {
     relay.faults.add(Fault.DROP);
     relay.meanwhile = () -> FIRST.forEach(value -> insertCopies(List.of(value)));
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> write(STAGED).task(FIRST).commit());
-    assertRows(FIRST);
+    write(STAGED).task(FIRST).commit();
+    assertRows(FIRST, FIRST);
   }
 
   @Test
   void aLoadOfTheSameRowsDoesNotPassForALostInsert() throws Exception {
     relay.faults.add(Fault.DROP);
     relay.meanwhile = () -> insertCopies(FIRST);
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> write(STAGED).task(FIRST).commit());
+    write(STAGED).task(FIRST).commit();
+    assertRows(FIRST, FIRST);
+  }
+
+  /** The statement has read its rows, and the table gets them only after the first comparison. */
+  @Test
+  void aSlowCommitIsAwaitedAndNotRepeated() throws Exception {
+    AtomicInteger polls = new AtomicInteger();
+    beginButDoNotCommit();
+    relay.requests =
+        text -> {
+          if (text.contains("pg_postmaster_start_time") && polls.incrementAndGet() == 4) {
+            insertCopies(FIRST);
+          }
+          return text;
+        };
+    write(STAGED).task(FIRST).commit();
+    assertTrue(polls.get() >= 4);
     assertRows(FIRST);
+  }
+
+  @Test
+  void aBegunInsertIsNotRepeatedBecauseItsRowsAreAbsent() throws Exception {
+    beginButDoNotCommit();
+    ExactWrite write = write(STAGED, "reconnect_max_duration_millis", "1000").task(FIRST);
+    String error = assertFails(ErrorCode.OUTCOME_UNKNOWN, write::commit).detail();
+    assertTrue(error.contains("may still commit"), error);
+    assertRows();
+  }
+
+  @Test
+  void aBegunInsertIsRepeatedAfterTheServerHasRestarted() throws Exception {
+    beginButDoNotCommit();
+    relay.requests = text -> text.replace("pg_postmaster_start_time", "systimestamp");
+    write(STAGED).task(FIRST).commit();
+    assertRows(FIRST);
+  }
+
+  private void beginButDoNotCommit() {
+    relay.faults.add(Fault.DROP);
+    relay.meanwhile = () -> server.query("SELECT * FROM " + temporaryTables("append").get(0));
+  }
+
+  /** Without {@code reader_pool()}, nothing shows that a statement has not begun. */
+  @ParameterizedTest
+  @EnumSource(names = {"LOSE_ANSWER", "DROP"})
+  void aLostAnswerNeedsNoListOfReaders(Fault fault) throws Exception {
+    relay.requests = text -> text.replace("reader_pool", "hidden_pool");
+    relay.faults.add(fault);
+    ExactWrite write = write(STAGED, "reconnect_max_duration_millis", "1000").task(FIRST);
+    if (fault == Fault.DROP) {
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, write::commit);
+      assertRows();
+    } else {
+      write.commit();
+      assertRows(FIRST);
+    }
   }
 
   @Test

@@ -86,10 +86,6 @@ class RepeatedWritesTest extends ExactFixture {
     assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> commit(dying, firstRun(), 0, SINK, 0));
     insertCopies(ROWS);
     relay.down(false);
-    for (int restart = 0; restart < 2; restart++) { // the first one has read the staging table
-      assertFails(ErrorCode.OUTCOME_UNKNOWN, () -> sink(checkpoint.newRun(), 0, ROWS));
-    }
-    checkpoint.answer(/* skips= */ false);
     sink(checkpoint.newRun(), 0, ROWS);
     relay.deliverDelayed();
     assertRows(ROWS, ROWS);
