@@ -24,8 +24,8 @@ _CLASSES = {
     "org.questdbsf.error": "SfException",
     "org.questdbsf.net": "ConnectSettings",
     "org.questdbsf.runtime": "EngineContext Clock",
+    "org.questdbsf.server": "TimeRanges RowFilter",
     "org.questdbsf.staged": "StagedWrite",
-    "org.questdbsf.staged.server": "TimeRanges RowFilter",
     "org.questdbsf.staged.request": "StagedRequest Replaced IfNameTaken",
     "org.questdbsf.staged.rows": "Committed Numbering",
 }

@@ -40,8 +40,8 @@ class ModulesTest {
       COMMON
           + "lexer net.query qwp.encode qwp.frame.FrameHash replay sender deadletter.ReplayStaging";
   private static final String TABLES_FOR_SPARK =
-      "audit exact filter read statement views staged staged.request staged.server.RowFilter"
-          + " staged.server.TimeRanges staged.rows.Committed staged.rows.Numbering"
+      "audit exact filter read statement views staged staged.request server.RowFilter"
+          + " server.TimeRanges staged.rows.Committed staged.rows.Numbering"
           + " staged.rows.EqualKeys staged.commit.TableCreation staged.recovery.SwapRecovery"
           + " staged.recovery.UnfinishedRewrite staged.ending.Rollback staged.ending.StagedFailure"
           + " staged.ending.TargetState";
@@ -69,7 +69,7 @@ class ModulesTest {
   @Test
   void readsOnlyWatchStagedWrites() {
     assertUses(
-        "staged.recovery.RewriteWatch staged.server.TimeRanges",
+        "staged.recovery.RewriteWatch",
         TABLES.that(resideInAPackage("..read")),
         TABLES.that(resideInAPackage("..staged..")));
     assertUses(

@@ -6,7 +6,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 
 /**
  * What a write waits for after its commit. A connection gets a durable acknowledgement for the rows

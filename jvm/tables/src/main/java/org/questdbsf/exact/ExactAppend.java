@@ -24,7 +24,7 @@ import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.HeldFrames;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

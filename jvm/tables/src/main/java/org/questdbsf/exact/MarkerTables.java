@@ -1,7 +1,7 @@
 package org.questdbsf.exact;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -36,8 +36,8 @@ import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.Wait;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**

@@ -18,7 +18,7 @@ import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 
 /**
  * Finds out what has become of attempts. Once it has answered, none of them can store any rows,

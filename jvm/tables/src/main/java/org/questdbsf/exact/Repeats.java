@@ -164,7 +164,7 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
             ? "an attempt has stored it, but its rows may have been removed since"
             : mayStillCommit
                 ? "the answer to its INSERT is lost, and a server with a slow disk may still commit"
-                      + " it"
+                    + " it"
                 : "an attempt was interrupted while the server committed it";
     if (found == Presence.ALL && isCommitted
         || (found != Presence.NONE || mayStillCommit) && userSkips(part, cause, found)) {

@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * The SQL that counts how many {@link StagedRows} their table has. It reads the table only around

@@ -9,7 +9,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.swap.SwapNames;
 
 /**

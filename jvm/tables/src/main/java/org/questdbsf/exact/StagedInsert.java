@@ -1,7 +1,7 @@
 package org.questdbsf.exact;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -21,11 +21,11 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.LostInsert;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.LostInsert;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The statement that copies {@link StagedRows} to their table in one transaction.

@@ -1,7 +1,7 @@
 package org.questdbsf.exact;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,8 +24,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

@@ -11,8 +11,8 @@ import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FrameHash;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Finds out whether a table still has the rows of a marker. The WAL cannot tell a removal from an

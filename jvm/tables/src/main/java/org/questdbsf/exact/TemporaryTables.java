@@ -1,6 +1,6 @@
 package org.questdbsf.exact;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Duration;
 import java.util.Collection;
@@ -12,7 +12,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

@@ -19,10 +19,10 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.replay.Transaction;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.HeldFrames;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.StagedWrite;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.VersionColumn;
-import org.questdbsf.staged.server.StagingSql;
 
 /**
  * Commits the rows of one write with a {@link VersionColumn}. The rows of each table go to a

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.recovery.RewriteWatch;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * What must be complete whenever a query of a read begins. All names are in lower case.

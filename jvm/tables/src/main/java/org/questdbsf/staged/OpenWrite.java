@@ -1,6 +1,7 @@
 package org.questdbsf.staged;
 
 import java.util.UUID;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.commit.MergeCommit;
 import org.questdbsf.staged.commit.Plan;
 import org.questdbsf.staged.commit.StagingCommit;
@@ -10,7 +11,6 @@ import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.EqualKeys;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A {@link StagedWrite} whose staging table takes the rows of its tasks. */
 public final class OpenWrite {

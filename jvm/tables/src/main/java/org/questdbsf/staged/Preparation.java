@@ -6,6 +6,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.commit.CommitContext;
 import org.questdbsf.staged.commit.Plan;
 import org.questdbsf.staged.commit.Rewrite;
@@ -19,8 +21,6 @@ import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.request.ValueTable;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
 
 /**
  * Chooses the host of a {@link StagedWrite}, finishes the work of dead writes there, and looks up

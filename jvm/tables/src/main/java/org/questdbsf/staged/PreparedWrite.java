@@ -4,6 +4,8 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.commit.CommitContext;
 import org.questdbsf.staged.commit.RangeDelete;
 import org.questdbsf.staged.commit.VersionUpsert;
@@ -11,8 +13,6 @@ import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.RowMerge;
 import org.questdbsf.staged.request.VersionColumn;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A {@link StagedWrite} that knows its host and its target, and has no staging table yet. */
 public final class PreparedWrite {

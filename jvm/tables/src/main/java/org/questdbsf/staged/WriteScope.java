@@ -7,6 +7,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.OwnCommits;
 import org.questdbsf.runtime.StandIns;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.commit.CommitContext;
 import org.questdbsf.staged.ending.Cleanup;
 import org.questdbsf.staged.ending.Ending;
@@ -20,7 +21,6 @@ import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.ValueTable;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**

@@ -8,7 +8,7 @@
  * work is in the packages below, each of which may use only those before it:
  *
  * <ol>
- *   <li>{@code server}: a table as its server shows it.
+ *   <li>{@code server}: what other writers do to the table.
  *   <li>{@code refresh}: how its materialized views follow a write.
  *   <li>{@code request}: the target, and which of its rows go.
  *   <li>{@code rows}: the new rows in the staging table.
@@ -18,8 +18,8 @@
  *   <li>{@code commit}: the ways to change the target.
  * </ol>
  *
- * <p>All may also depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code swap}, {@code
- * qwp}, {@code error}, {@code runtime}.
+ * <p>All may also depend on: {@link org.questdbsf.server}, {@code metadata}, {@code net}, {@code
+ * net.sql}, {@code swap}, {@code qwp}, {@code error}, {@code runtime}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.staged;

@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A write fails for what it may have undone, and for nothing else. */
 class ConflictsTest extends WithDays {

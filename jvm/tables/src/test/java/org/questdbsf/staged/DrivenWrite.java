@@ -7,6 +7,7 @@ import org.questdbsf.error.Allowed;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
@@ -14,7 +15,6 @@ import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.EqualKeys;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** Holds the phases of a write as Spark's driver does, so that a test can pause between them. */
 final class DrivenWrite {

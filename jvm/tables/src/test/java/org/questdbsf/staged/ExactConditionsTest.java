@@ -24,10 +24,10 @@ import org.questdbsf.read.Conditions;
 import org.questdbsf.read.ExactConditions;
 import org.questdbsf.read.ServerColumn;
 import org.questdbsf.read.Translation;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.swap.SwapNames;
 
 /** Runs the conditions that only overwrites and deletes have on a server. */

@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.claim.Heartbeat;
-import org.questdbsf.staged.server.StagingSql;
 
 class HeartbeatTest extends WithDays {
   /** A write stops it to rename its table, and needs it again if another has taken the name. */

@@ -12,10 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A view that joins a table with a TTL has history once its query gives other results. */
 class JoinedViewsTest extends WithDays {

@@ -17,13 +17,13 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.rows.NewRows;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A failure that follows a change is not taken to mean that nothing has changed. */
 class LateFailuresTest extends WithDays {

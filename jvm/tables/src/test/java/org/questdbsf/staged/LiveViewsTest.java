@@ -26,10 +26,10 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A read of a live view is current or fails, and a statement leaves it right or is rejected. */
 class LiveViewsTest extends WithDays {

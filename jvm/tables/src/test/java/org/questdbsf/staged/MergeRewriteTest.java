@@ -12,12 +12,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.RowMerge;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** A MERGE that deletes rows changes exactly the rows with its keys, as one statement. */
 class MergeRewriteTest extends WithMeters {

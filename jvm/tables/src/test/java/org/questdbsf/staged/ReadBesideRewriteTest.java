@@ -28,8 +28,8 @@ import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
 import org.questdbsf.read.Watched;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.recovery.RewriteWatch;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.statement.StatementRun;
 
 /** A read beside a DELETE has the rows from before it or after it, or fails. */

@@ -26,13 +26,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.commit.Rewrite;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** Rows that share a partition with removed rows survive. */
 class RewriteTest extends WithMeters {

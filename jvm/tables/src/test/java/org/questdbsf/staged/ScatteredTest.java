@@ -14,11 +14,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** An overwrite of every second partition runs in batches, so that its statements stay short. */
 class ScatteredTest extends WithMeters {

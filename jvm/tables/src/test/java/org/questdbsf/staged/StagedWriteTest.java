@@ -18,9 +18,9 @@ import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** Staged writes whose rows SQL puts into the staging table, in place of tasks. */
 class StagedWriteTest extends WithTestServer {

@@ -13,9 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
 import org.questdbsf.fixture.Warnings;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** Survivors keep their order and their format, and what would harm them is found beforehand. */
 class SurvivorFormTest extends WithMeters {

@@ -25,14 +25,14 @@ import org.questdbsf.fixture.Warnings;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.InterruptHoldTest;
 import org.questdbsf.staged.ending.StagedFailure;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.statement.StatementRun;
 
 /** A rewrite that fails after its drop loses no survivor. */

@@ -8,8 +8,8 @@ import java.time.ZoneId;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** Nothing is removed unless it must be, and no row outside the named times ever is. */
 class UpsertTest extends WithDays {

@@ -23,11 +23,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Views that stay valid and keep their rows when their base drops partitions, as from QuestDB 10.4

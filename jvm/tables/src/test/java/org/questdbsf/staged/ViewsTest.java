@@ -19,8 +19,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.BucketLength;
 
 /** A materialized view follows its table, or the statement is rejected. */

@@ -26,9 +26,9 @@ import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.Warnings;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.rows.Committed;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.statement.StatementRun;
 
 /**

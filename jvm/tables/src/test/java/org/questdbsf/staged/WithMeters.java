@@ -7,12 +7,12 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.fixture.HurriedClock;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.staged.recovery.UnfinishedRewrite;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** The table of {@link WithDays}, with a second key 'b' of the value 100 in each hour. */
 abstract class WithMeters extends WithDays {

@@ -52,8 +52,8 @@ import org.questdbsf.spark.write.VersionOrder;
 import org.questdbsf.spark.write.WriteMode;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.spark.write.rowid.NullIds;
+import org.questdbsf.spark.write.start.DryRun;
 import org.questdbsf.spark.write.start.SparkRules;
-import org.questdbsf.spark.write.start.StartCheck;
 import org.questdbsf.staged.ending.Rollback;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
@@ -263,7 +263,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         name,
         () -> {
           SfOptions ofSink = staged.sink(info.schema(), given, false).options();
-          new StartCheck(ofSink, info.schema(), false, info.queryId()).rehearse();
+          new DryRun(ofSink, info.schema(), false, info.queryId()).rehearse();
           replacement.commitWithoutRows();
         });
     usesSlots = true;

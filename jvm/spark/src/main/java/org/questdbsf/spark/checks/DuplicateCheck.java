@@ -12,6 +12,7 @@ import org.questdbsf.spark.monitor.watch.Duplicates;
 import org.questdbsf.spark.monitor.watch.JobWatch;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.Route;
 
 /**
  * Counts and warns of the {@link Duplicates} of a batch write or a micro-batch when it ends. Lanes
@@ -34,7 +35,7 @@ public final class DuplicateCheck {
    */
   public static void committed(WriteRun run, JobWatch job, Set<Long> tasks, boolean anyRetried) {
     job.jobReturned();
-    if (run.settings().mayDuplicate() && !run.settings().holdsRows()) {
+    if (run.settings().route() == Route.Direct.AT_LEAST_ONCE) {
       if (anyRetried || SparkEnv.get().conf().getBoolean("spark.speculation", false)) {
         JobWatch.await(job.tasksEnded, WAIT_SECONDS);
       }
@@ -64,7 +65,7 @@ public final class DuplicateCheck {
   public static void aborted(WriteRun run, JobWatch job, CompletableFuture<?> pending) {
     job.jobReturned();
     CompletableFuture<?> checked = CompletableFuture.completedFuture(null);
-    if (run.settings().mayDuplicate() && !run.settings().holdsRows()) {
+    if (run.settings().route() == Route.Direct.AT_LEAST_ONCE) {
       checked =
           job.tasksEnded
               .completeOnTimeout(null, BACKGROUND_SECONDS, TimeUnit.SECONDS)

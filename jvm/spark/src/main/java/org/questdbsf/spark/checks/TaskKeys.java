@@ -81,7 +81,7 @@ final class TaskKeys implements TaskObserver {
    * staged write sees only the staging table.
    */
   private List<String> keys(TaskRows rows) {
-    if (settings.staged() == null && rows.keysOfLastTable().isPresent()) {
+    if (!settings.isStaged() && rows.keysOfLastTable().isPresent()) {
       return rows.keysOfLastTable().get();
     }
     RowPlan plan = settings.plan();

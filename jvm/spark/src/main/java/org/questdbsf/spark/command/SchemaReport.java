@@ -23,7 +23,7 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.SchemaCheck;
-import org.questdbsf.spark.write.start.StartCheck;
+import org.questdbsf.spark.write.start.DryRun;
 import org.questdbsf.spark.write.start.WritePreview;
 
 /**
@@ -103,9 +103,9 @@ public final class SchemaReport {
               .table(server.get(), options.get(SfOption.TABLE), options.createsTable())
               .orElse(null);
     }
-    StartCheck start;
+    DryRun start;
     try {
-      start = new StartCheck(options, schema, OptionRules.needStream(options), "check");
+      start = new DryRun(options, schema, OptionRules.needStream(options), "check");
     } catch (SfException e) {
       report.error("schema", e.detail(), "");
       return;

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.command;
 
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.spark.sql.Dataset;
@@ -16,13 +15,13 @@ import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.ReadWarning;
-import org.questdbsf.spark.write.start.StartCheck;
+import org.questdbsf.spark.write.start.DryRun;
 import org.questdbsf.statement.StatementRun;
 import org.questdbsf.statement.ViewSetup;
 
 /**
- * One call of {@code SfTables.prepare}. The write's own {@link StartCheck} creates the table. Each
- * step is idempotent, so an outage only makes all of them begin again. Blocking.
+ * One call of {@code SfTables.prepare}. A {@link DryRun} of the write creates the table. Each step
+ * is idempotent, so an outage only makes all of them begin again. Blocking.
  */
 public final class TablePreparation {
   private static final long LOG_MILLIS = 30_000;
@@ -64,9 +63,8 @@ public final class TablePreparation {
   private void prepare() throws InterruptedException {
     Wait wait = Wait.doubling(context.clock(), 100, 1000);
     while (true) {
-      var check = new StartCheck(options, frame.schema(), frame.isStreaming(), "prepare");
-      check.rowsFrom(() -> Optional.of(frame));
-      StartCheck.Setup setup = check.createTable();
+      var check = new DryRun(options, frame.schema(), frame.isStreaming(), "prepare");
+      DryRun.Setup setup = check.createTable(frame);
       wait.atMost(setup.outageMillis());
       if (setup.outage() != null) {
         reportOutage(setup, wait);
@@ -77,7 +75,7 @@ public final class TablePreparation {
     }
   }
 
-  private boolean tryComplete(StartCheck.Setup setup, Wait wait) throws InterruptedException {
+  private boolean tryComplete(DryRun.Setup setup, Wait wait) throws InterruptedException {
     SenderConfig config = ReadOptions.connectionOf(options);
     try {
       setup.newColumns().forEach(alter -> StatementRun.run(alter, config, context, true, warnings));
@@ -92,7 +90,7 @@ public final class TablePreparation {
     }
   }
 
-  private void reportOutage(StartCheck.Setup setup, Wait wait) {
+  private void reportOutage(DryRun.Setup setup, Wait wait) {
     String cause = setup.outage().replaceFirst("\\.$", "");
     if (frame.sparkSession().sparkContext().isStopped()) {
       throw OptionRules.unsupported("prepare: the Spark session was stopped during the wait.");

@@ -149,7 +149,7 @@ public final class MessageRows {
   private RepeatedKeys repeatedKeys() {
     Set<String> keys = new TreeSet<>(settings.knownKeys());
     seenKeys.stream().map(Names::fold).forEach(keys::add);
-    if (settings.staged() != null && keys.contains(Names.ROW_ID)) {
+    if (settings.isStaged() && keys.contains(Names.ROW_ID)) {
       return null; // each row may get an ID of its own
     }
     int[] ofKeys =

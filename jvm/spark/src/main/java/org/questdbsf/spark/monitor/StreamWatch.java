@@ -28,7 +28,6 @@ import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.losses.BatchStart;
-import org.questdbsf.spark.losses.CommitHistory;
 import org.questdbsf.spark.losses.Findings;
 import org.questdbsf.spark.losses.LedgerFiles;
 import org.questdbsf.spark.losses.RemovalCheck;
@@ -46,6 +45,8 @@ import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.QueryLabel;
 import org.questdbsf.spark.report.Verdict;
+import org.questdbsf.spark.write.history.CommitHistory;
+import org.questdbsf.spark.write.plan.Route;
 import org.slf4j.Logger;
 
 /**
@@ -197,7 +198,7 @@ final class StreamWatch {
   void follow(WriteRun run) {
     newest = run;
     run.watch = this;
-    if (checks != null && run.settings().staged() == null) {
+    if (checks != null && !run.settings().isStaged()) {
       ConnectSettings settings = run.settings().config().connectSettings();
       checks.writesTo(settings, run.stream != null);
       Reconnects reconnects = new Reconnects(settings);
@@ -235,7 +236,7 @@ final class StreamWatch {
   /** See {@link RemovalCheck}. */
   void checkRemovals(WriteRun run, List<String> written) {
     try {
-      boolean hasMarkers = run.settings().holdsAllRows() && !run.settings().holdsVersions();
+      boolean hasMarkers = run.settings().route() == Route.Held.EXACT;
       if (removals != null && !run.replacesRows && !hasMarkers && !written.isEmpty()) {
         ConnectSettings settings = run.settings().config().connectSettings();
         removals.check(run.microBatch(context), settings, run.options().target(), written);

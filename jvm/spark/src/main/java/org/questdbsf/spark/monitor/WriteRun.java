@@ -34,7 +34,6 @@ import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.checks.views.TargetWatch;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.HookWarnings;
-import org.questdbsf.spark.losses.CommitHistory;
 import org.questdbsf.spark.monitor.state.Caller;
 import org.questdbsf.spark.monitor.state.DriverState;
 import org.questdbsf.spark.monitor.state.QuerySnapshot;
@@ -49,6 +48,7 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.write.history.CommitHistory;
 import org.questdbsf.spark.write.plan.EnclosingBatch;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.TaskSlots;
@@ -247,7 +247,7 @@ public final class WriteRun {
     }
   }
 
-  /** Takes {@code StartCheck.lookupBegan}. Call this before {@link #begin}. */
+  /** Takes {@code WriteFacts.lookupBegan}. Call this before {@link #begin}. */
   public void checkedAsOf(@Nullable Long time) {
     lookedUpAt = time;
   }
@@ -486,7 +486,7 @@ public final class WriteRun {
    */
   public TableDigests digests(ConnectionBudget budget) {
     boolean repeats =
-        settings.enclosing() != null && settings.staged() == null && settings.times() != null;
+        settings.enclosing() != null && !settings.isStaged() && settings.times() != null;
     try {
       if (!budget.hasSpare() && !TaskSlots.isLocal()) {
         return null;

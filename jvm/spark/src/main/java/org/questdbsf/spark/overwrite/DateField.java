@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.TimeRanges;
 
 /** The fields of a date that a {@link TimeCondition} can compare, under Spark's names. */
 enum DateField {

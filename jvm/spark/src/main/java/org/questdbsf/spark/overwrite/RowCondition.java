@@ -23,6 +23,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.filter.ValueLists;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.Translation;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
@@ -32,8 +34,6 @@ import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.read.ReadScanBuilder;
 import org.questdbsf.spark.read.ReadTable;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finds exactly the rows that the condition of an overwrite or a DELETE removes, or rejects it.

@@ -23,11 +23,11 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ServerColumn;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.spark.read.PredicateSql;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.read.TimeType;
 import org.questdbsf.spark.read.catalyst.DateTrunc;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finds exactly the stored timestamps that pass a comparison of the designated timestamp with

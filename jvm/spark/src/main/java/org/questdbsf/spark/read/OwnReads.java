@@ -20,6 +20,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.SourceTables;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.query.PlanLookup;
 import org.questdbsf.spark.query.QuestDbRead;
@@ -27,7 +28,6 @@ import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.read.catalyst.HiddenIds;
 import org.questdbsf.staged.PreparedWrite;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finds the reads of a table in the plan of a write to that table. QuestDB has no snapshot across

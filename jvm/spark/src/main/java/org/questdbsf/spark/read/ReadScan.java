@@ -48,6 +48,8 @@ import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.read.Translation;
 import org.questdbsf.read.Watched;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.ReadOption;
@@ -55,8 +57,6 @@ import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.query.QuestDbRead;
 import org.questdbsf.spark.read.ReadTable.Look;
 import org.questdbsf.staged.request.Replaced;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only

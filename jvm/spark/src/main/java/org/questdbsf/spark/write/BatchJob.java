@@ -30,6 +30,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.spark.staged.StagedRun;
 import org.questdbsf.spark.write.plan.EnclosingBatch;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.start.MicroBatches;
 import org.questdbsf.spark.write.start.SparkRules;
 import org.questdbsf.staged.ending.StagedFailure;
@@ -179,8 +180,8 @@ public final class BatchJob {
   private String afterFailedTask(WriteSummary summary) {
     if (staged != null) {
       return tableState();
-    } else if (run.settings().holdsRows()) {
-      return run.settings().holdsAllRows() ? UNCHANGED : UNCHANGED_WITHOUT_KEYS;
+    } else if (run.settings().route() instanceof Route.Held) {
+      return run.settings().route().holdsAllRows() ? UNCHANGED : UNCHANGED_WITHOUT_KEYS;
     }
     return "%s rows of finished tasks are %s, and possibly rows of unfinished tasks. A rerun duplicates them unless the table has DEDUP UPSERT KEYS."
         .formatted(
@@ -299,7 +300,7 @@ public final class BatchJob {
   private void failed(String cause, WriteSummary summary) {
     String text = cause.endsWith(".") ? cause : cause + ".";
     WriteFailure failure;
-    if (run.settings().holdsAllRows()) {
+    if (run.settings().route().holdsAllRows()) {
       failure = WriteFailure.of(stagedError == null ? text + " " + UNCHANGED : text);
     } else if (staged == null) {
       failure = WriteFailure.of(text + " Written before the failure: " + summary.describe());

@@ -14,6 +14,7 @@ import org.questdbsf.spark.write.start.MicroBatches;
 import org.questdbsf.spark.write.start.RowIdClaims;
 import org.questdbsf.spark.write.start.SparkRules;
 import org.questdbsf.spark.write.start.StartCheck;
+import org.questdbsf.spark.write.start.WriteFacts;
 
 /**
  * Checks a batch write against the rules of its save mode, and creates its run.
@@ -44,16 +45,19 @@ record BatchStarter(
       check.asOf(loadedAt);
     }
     boolean appends = !replaces(); // ask now, because the checks stage an atomic append
-    StreamRules rules = new StreamRules(request, check, arrangement);
     Optional<StreamingQuery> stream =
         appends ? MicroBatches.streamAt(MicroBatches.owningBatch()) : Optional.empty();
-    check.alsoCheck(() -> stream.ifPresent(rules::ofAppend));
+    check.alsoCheck(
+        facts -> stream.ifPresent(new StreamRules(request, facts, arrangement)::ofAppend));
     Checked checked = checks.ofBatch(check, registry.nextRunNumber());
-    stream.filter(any -> check.isMissing()).ifPresent(rules::created);
+    WriteFacts found = check.facts();
+    stream
+        .filter(any -> found.isMissing())
+        .ifPresent(new StreamRules(request, found, arrangement)::created);
     WriteRun run = request.table().newRun(checked.settings(), null);
     run.warnAtStart(checked.warnings());
     checked.omitted().ifPresent(run::omits);
-    run.checkedAsOf(check.lookupBegan());
+    run.checkedAsOf(found.lookupBegan());
     run.among(claims, new RowIdClaims.Write(options, request.schema(), request.plan()));
     check.connectFailure().ifPresent(run::unreachableAtStart);
     return run;

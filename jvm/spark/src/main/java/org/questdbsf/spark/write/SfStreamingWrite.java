@@ -132,7 +132,7 @@ record SfStreamingWrite(
         "Batch {} to {} was aborted. {}",
         epochId,
         run.options().target(),
-        run.settings().holdsAllRows()
+        run.settings().route().holdsAllRows()
             ? "A restart stores its rows once."
             : "Rows of its finished tasks stay, and a restart sends them again.");
   }

@@ -20,6 +20,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.start.SparkRules;
 import org.questdbsf.spark.write.start.StartCheck;
+import org.questdbsf.spark.write.start.WriteFacts;
 import org.slf4j.Logger;
 
 /**
@@ -28,36 +29,36 @@ import org.slf4j.Logger;
  *
  * @param arrangement null if the rows may arrive in any way
  */
-record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement arrangement) {
+record StreamRules(WriteRequest request, WriteFacts facts, @Nullable Arrangement arrangement) {
   private static final Logger LOG = EscapingLogger.of(StreamRules.class);
 
   void ofSink() {
     StreamingQuery stream = Streams.find(request.table().session(), request.queryId()).orElse(null);
-    check.checkGrouping(request.plan().stream(), stream);
+    facts.checkGrouping(request.plan().stream(), stream);
     checkRowIds(stream);
-    if (stream != null && !check.hasKeys()) {
-      SparkRules.checkGeneratedCheckpoint(check.options(), stream);
+    if (stream != null && !facts.hasKeys()) {
+      SparkRules.checkGeneratedCheckpoint(facts.options(), stream);
     }
   }
 
   /** For an append in {@code foreachBatch}. */
   void ofAppend(StreamingQuery stream) {
-    check.checkForeachBatch(stream, request.plan(), request.schema());
+    facts.checkForeachBatch(stream, request.plan(), request.schema());
     checkRowIds(stream);
-    if (check.createsByDefault()) {
+    if (facts.createsByDefault()) {
       requireNeverWritten(stream);
     }
-    check.table().ifPresent(table -> checkColumns(stream, table, check.lookupBegan()));
+    facts.table().ifPresent(table -> checkColumns(stream, table, facts.lookupBegan()));
   }
 
   /** After the checks of an append in {@code foreachBatch} that has created its table. */
   void created(StreamingQuery stream) {
     long now = EngineContext.shared().clock().nanoTime();
-    check.table().ifPresent(table -> checkColumns(stream, table, now));
+    facts.table().ifPresent(table -> checkColumns(stream, table, now));
   }
 
   private void checkColumns(StreamingQuery stream, TableDescription table, long asked) {
-    memoryOf(stream).columns().check(check.servers(), table, check.plan(), asked);
+    memoryOf(stream).columns().check(facts.servers(), table, facts.plan(), asked);
     boolean byDefault = request.options().mayCreateTable() && !request.options().createsTable();
     if (byDefault && memoryOf(stream).written().add(table.name())) {
       filesOf(stream).ifPresent(files -> new StreamTables(files).add(table.name()));
@@ -66,7 +67,7 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
 
   /** The first micro-batch is repeated as a whole, so it has lost no row with its table. */
   private void requireNeverWritten(StreamingQuery stream) {
-    String table = check.options().get(SfOption.TABLE);
+    String table = facts.options().get(SfOption.TABLE);
     if (!Streams.isAtBatch(stream, 0)
         && filesOf(stream).filter(files -> new StreamTables(files).has(table)).isPresent()) {
       throw new SfException(
@@ -77,14 +78,14 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
   }
 
   private void checkRowIds(@Nullable StreamingQuery stream) {
-    SfOptions options = check.options();
+    SfOptions options = facts.options();
     if (!options.on(SfOption.EXACTLY_ONCE)) {
       return;
     }
     if (arrangement != null) {
       arrangement.random().check(options);
     }
-    String target = check.servers() + options.target();
+    String target = facts.servers() + options.target();
     if (stream != null && !memoryOf(stream).claimed().contains(target)) {
       SparkRules.checkCheckpoint(options, stream);
       filesOf(stream).ifPresent(files -> claim(files, stream, options));
@@ -108,7 +109,7 @@ record StreamRules(WriteRequest request, StartCheck check, @Nullable Arrangement
   private void claim(LedgerFiles files, StreamingQuery stream, SfOptions options) {
     String table = options.text(SfOption.TABLE).orElse(null);
     new RowIdOwners(files, stream.id().toString())
-        .claim(check.servers().toString(), table, options.allowed());
+        .claim(facts.servers().toString(), table, options.allowed());
   }
 
   private RunMemory memoryOf(StreamingQuery stream) {

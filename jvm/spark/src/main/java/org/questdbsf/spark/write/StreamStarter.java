@@ -31,13 +31,13 @@ record StreamStarter(WriteRequest request, WriteChecks checks, @Nullable Arrange
     QueryRegistry registry = QueryRegistry.shared();
     SfTable table = request.table();
     StartCheck check = new StartCheck(table.options(), request.schema(), true, request.queryId());
-    check.alsoCheck(new StreamRules(request, check, arrangement)::ofSink);
+    check.alsoCheck(facts -> new StreamRules(request, facts, arrangement).ofSink());
     long number = known == null ? registry.nextRunNumber() : known.settings().run();
     Checked checked = checks.ofStream(check, number, known == null);
     WriteRun run =
         known == null ? table.newRun(checked.settings(), table.stream(request.queryId())) : known;
     run.complete(checked.settings());
-    check.table().ifPresent(run::checkColumns);
+    check.facts().table().ifPresent(run::checkColumns);
     if (known == null) {
       registry.register(table.session(), run);
     }

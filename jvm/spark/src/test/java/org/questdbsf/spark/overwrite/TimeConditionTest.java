@@ -38,9 +38,9 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.spark.read.ReadColumn;
 import org.questdbsf.spark.read.catalyst.DateTrunc;
-import org.questdbsf.staged.server.TimeRanges;
 
 /** Compares the ranges with Spark's own conversions of each stored time. */
 class TimeConditionTest {

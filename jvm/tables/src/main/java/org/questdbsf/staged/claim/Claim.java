@@ -2,7 +2,7 @@ package org.questdbsf.staged.claim;
 
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -15,10 +15,10 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.rows.NewRows;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * A lock record that says which time ranges of a target table a staged write is about to change,

@@ -1,7 +1,7 @@
 package org.questdbsf.staged.claim;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -11,7 +11,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Threads;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

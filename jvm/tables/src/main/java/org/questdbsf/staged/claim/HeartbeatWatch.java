@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.StagingSql;
 
 /**
  * Tells whether writes of other Spark drivers are still alive. A live write has a heartbeat: it

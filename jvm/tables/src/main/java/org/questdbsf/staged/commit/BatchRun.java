@@ -6,15 +6,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.TargetState;
 import org.questdbsf.staged.rows.NewRows;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Runs a change in place as a series of batches, each of which drops some partitions and fills them

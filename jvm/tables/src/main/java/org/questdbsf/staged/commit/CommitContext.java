@@ -3,6 +3,8 @@ package org.questdbsf.staged.commit;
 import java.util.List;
 import java.util.function.Consumer;
 import org.questdbsf.error.Warning;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.ending.InterruptHold;
 import org.questdbsf.staged.recovery.Leftovers;
@@ -10,8 +12,6 @@ import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.request.LostUpdateCheck;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
 
 /**
  * What all ways of committing a staged write share. Such a write collects its rows in a temporary

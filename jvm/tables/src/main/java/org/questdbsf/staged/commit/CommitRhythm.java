@@ -4,7 +4,7 @@ import java.util.List;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.OwnCommits;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 
 /**
  * The recent commits to a table, which tell whether a slow feed is about to commit again.

@@ -1,6 +1,6 @@
 package org.questdbsf.staged.commit;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -10,6 +10,10 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -21,10 +25,6 @@ import org.questdbsf.staged.rows.SurvivorOrder;
 import org.questdbsf.staged.server.LogWindow;
 import org.questdbsf.staged.server.LogWindow.Interference;
 import org.questdbsf.staged.server.ParquetFormat;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The step that changes a table in place: drops partitions, and then inserts the staged rows in

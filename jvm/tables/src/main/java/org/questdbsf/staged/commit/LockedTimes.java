@@ -2,10 +2,10 @@ package org.questdbsf.staged.commit;
 
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.rows.NewRows;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Time ranges of a table that an overwrite or a DELETE has locked, in order to replace or remove

@@ -8,6 +8,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.refresh.BaseChange;
@@ -22,8 +24,6 @@ import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.rows.ReplacedRows;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Commits a MERGE or an UPDATE as one upsert of its staged rows. The server matches rows by their

@@ -3,6 +3,7 @@ package org.questdbsf.staged.commit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.TargetState;
@@ -11,7 +12,6 @@ import org.questdbsf.staged.request.RowMerge;
 import org.questdbsf.staged.rows.MatchedRows;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.RowSet;
 
 /**
  * Commits a MERGE that deletes rows, as an overwrite of the stored rows that have any staged key.

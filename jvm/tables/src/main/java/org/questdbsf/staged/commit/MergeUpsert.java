@@ -8,6 +8,9 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.TargetState;
@@ -17,9 +20,6 @@ import org.questdbsf.staged.rows.MatchedRows;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.server.LogWindow;
 import org.questdbsf.staged.server.LogWindow.Interference;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Sends the INSERT of a MERGE or an UPDATE, with guards that make the server roll it back if it

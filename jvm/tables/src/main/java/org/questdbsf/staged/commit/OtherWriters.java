@@ -5,7 +5,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * What one statement has learned about other writers of its table, over all its batches. One thread

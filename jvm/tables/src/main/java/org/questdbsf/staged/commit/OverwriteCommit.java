@@ -10,6 +10,9 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.refresh.BaseChange;
@@ -22,9 +25,6 @@ import org.questdbsf.staged.request.WrittenPartitions;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Commits an overwrite whose new rows are all in its temporary staging table: finds the time ranges

@@ -7,6 +7,9 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -20,9 +23,6 @@ import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.rows.SurvivorOrder;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Replaces or deletes rows that share their partitions with other rows. Those {@link Survivors} are

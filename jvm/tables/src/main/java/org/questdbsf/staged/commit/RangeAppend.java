@@ -4,6 +4,9 @@ import java.util.List;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -13,9 +16,6 @@ import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Commits an append: copies the rows from the write's temporary staging table to the user's table,

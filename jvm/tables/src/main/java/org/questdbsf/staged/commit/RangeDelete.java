@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
@@ -11,7 +12,6 @@ import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.RowSet;
 import org.slf4j.Logger;
 
 /**

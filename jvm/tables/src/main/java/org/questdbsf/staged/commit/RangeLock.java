@@ -7,6 +7,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.ending.Ending;
@@ -14,7 +15,6 @@ import org.questdbsf.staged.recovery.Leftovers;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
-import org.questdbsf.staged.server.StagingSql;
 
 /**
  * A lock on time ranges of a table, which keeps overwrites, DELETEs and atomic appends of different

@@ -3,6 +3,8 @@ package org.questdbsf.staged.commit;
 import java.util.List;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -13,8 +15,6 @@ import org.questdbsf.staged.refresh.Views;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Replaces or deletes rows in place where no other row is in the way: drops the partitions that

@@ -6,6 +6,9 @@ import java.util.function.UnaryOperator;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -19,9 +22,6 @@ import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.rows.Staging;
 import org.questdbsf.staged.server.LogWindow.Interference;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Replaces the rows in given time ranges in one transaction, by inserting new rows that have all

@@ -1,6 +1,6 @@
 package org.questdbsf.staged.commit;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
@@ -8,10 +8,10 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.server.RowSample;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Removes the old rows of an overwrite or a DELETE by dropping their partitions. Call {@link #run},

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The partitions that an overwrite or a DELETE must rewrite, because the rows that it removes share

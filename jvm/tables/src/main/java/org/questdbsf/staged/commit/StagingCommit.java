@@ -11,6 +11,8 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.Ending;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.TargetState;
@@ -23,8 +25,6 @@ import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.FreshIds;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Commits the rows of a staging table as a creation, an append or an overwrite. A <i>rival</i> is

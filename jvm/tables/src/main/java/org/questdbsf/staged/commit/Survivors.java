@@ -1,7 +1,7 @@
 package org.questdbsf.staged.commit;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,6 +17,10 @@ import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.KeyCover;
@@ -24,10 +28,6 @@ import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Numbering;
 import org.questdbsf.staged.rows.Slices;
 import org.questdbsf.staged.rows.SurvivorOrder;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The copy, in the staging table, of the rows that must stay although their partitions are dropped.

@@ -19,6 +19,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -27,7 +28,6 @@ import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

@@ -1,6 +1,6 @@
 package org.questdbsf.staged.commit;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +14,8 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.commit.TableSwap.SwapSide;
 import org.questdbsf.staged.ending.InterruptHold;
 import org.questdbsf.staged.ending.Outcome;
@@ -25,8 +27,6 @@ import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**

@@ -8,6 +8,8 @@ import org.questdbsf.error.Reason;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
@@ -22,8 +24,6 @@ import org.questdbsf.staged.rows.NewestRows;
 import org.questdbsf.staged.rows.RowChecks;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.rows.Staging;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Commits an append with a {@link VersionColumn}: upserts its {@link NewestRows}. That is

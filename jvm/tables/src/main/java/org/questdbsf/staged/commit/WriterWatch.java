@@ -3,6 +3,9 @@ package org.questdbsf.staged.commit;
 import java.util.function.LongConsumer;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.ending.Outcome;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.TargetState;
@@ -12,9 +15,6 @@ import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.server.LogWindow;
 import org.questdbsf.staged.server.LogWindow.Interference;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Notices what other writers do to a table, the target, while a write replaces the rows in some

@@ -1,13 +1,13 @@
 package org.questdbsf.staged.ending;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.WarningLog;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

@@ -7,14 +7,14 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.ending.Outcome.Change;
 import org.questdbsf.staged.ending.Outcome.Staged;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

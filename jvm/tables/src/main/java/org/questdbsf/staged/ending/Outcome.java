@@ -1,8 +1,8 @@
 package org.questdbsf.staged.ending;
 
 import java.time.Instant;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * How a step of a staged write has ended. A step that may have changed the target returns this

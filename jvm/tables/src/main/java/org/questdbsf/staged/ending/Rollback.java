@@ -1,6 +1,6 @@
 package org.questdbsf.staged.ending;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.UUID;
 import org.questdbsf.error.EscapingLogger;
@@ -11,9 +11,9 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.WarningLog;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**

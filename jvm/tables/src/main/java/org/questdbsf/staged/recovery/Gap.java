@@ -1,6 +1,6 @@
 package org.questdbsf.staged.recovery;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.Optional;
 import org.questdbsf.error.Warning;
@@ -8,10 +8,10 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.rows.NewRows;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Partitions of a table that may lack surviving rows, and all that is said about them. Reads,

@@ -8,10 +8,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.questdbsf.error.Warning;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The gaps that one write has found in its target: the survivors of dead rewrites that could not be

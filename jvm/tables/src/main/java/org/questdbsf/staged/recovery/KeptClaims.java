@@ -10,13 +10,13 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The claims of dead writes whose staged rows the user may still need; see {@link Leftovers}. It

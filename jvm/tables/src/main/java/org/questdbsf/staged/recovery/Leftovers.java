@@ -9,14 +9,14 @@ import java.util.function.Consumer;
 import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.HeartbeatWatch;
 import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Recovers and cleans up after other staged writes to the same target table. A staged write

@@ -9,10 +9,10 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.StagingSql;
 
 /** Keeps an atomic append from duplicating the rows of a dead one whose outcome is unknown. */
 public final class RerunCheck {

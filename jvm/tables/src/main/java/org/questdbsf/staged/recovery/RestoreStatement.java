@@ -7,8 +7,8 @@ import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.rows.NewRows;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The statement with which a user restores the rows of a gap. It may be run late, twice, or after a

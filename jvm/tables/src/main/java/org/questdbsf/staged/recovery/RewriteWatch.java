@@ -23,13 +23,13 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.LruMap;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.claim.HeartbeatWatch;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.swap.SwapNames;
 import org.slf4j.Logger;
 

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Map;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finds the staged rows that a target lacks. With deduplication keys, a row is present if its key

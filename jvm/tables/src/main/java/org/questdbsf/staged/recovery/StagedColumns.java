@@ -13,11 +13,11 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Maps the columns of a dead write's staging table to those of its target, which may have been

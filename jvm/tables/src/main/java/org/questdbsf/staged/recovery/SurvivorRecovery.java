@@ -16,15 +16,15 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.recovery.RowComparison.Difference;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.rows.SurvivorOrder;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Restores the {@code Survivors} of a write that died while it rewrote partitions. It may have died

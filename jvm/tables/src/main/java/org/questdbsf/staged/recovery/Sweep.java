@@ -10,12 +10,12 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.WarningLog;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.HeartbeatWatch;
 import org.questdbsf.staged.request.ReadMark;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**

@@ -7,6 +7,9 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.claim.Heartbeat;
 import org.questdbsf.staged.claim.HeartbeatWatch;
@@ -17,9 +20,6 @@ import org.questdbsf.staged.rows.KeyWinners;
 import org.questdbsf.staged.rows.NewRows;
 import org.questdbsf.staged.rows.RowCopy;
 import org.questdbsf.staged.server.ParquetFormat;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Finishes the work of a staged write that has died. Such a write changes the user's table, the

@@ -18,12 +18,12 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.claim.Claim;
 import org.questdbsf.staged.request.StagingTables;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.swap.SwapNames;
 
 /**

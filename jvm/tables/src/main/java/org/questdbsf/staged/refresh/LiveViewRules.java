@@ -12,13 +12,13 @@ import org.questdbsf.error.Allowed;
 import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowCounts.Span;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.sqltext.WindowQuery;
 import org.questdbsf.staged.refresh.Views.Change;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowCounts.Span;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
 
 /**

@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.questdbsf.net.ResponseSanitizer;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlResult;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.views.MaterializedView;
 
 /**

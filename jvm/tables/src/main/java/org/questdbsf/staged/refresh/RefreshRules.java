@@ -2,7 +2,7 @@ package org.questdbsf.staged.refresh;
 
 import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
 import static org.questdbsf.error.ErrorCode.VIEW_LEFT_STALE;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,10 +16,10 @@ import org.questdbsf.error.Allowed;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.refresh.Views.Change;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewRestart;

@@ -1,6 +1,6 @@
 package org.questdbsf.staged.refresh;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -11,9 +11,9 @@ import java.util.Optional;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.RowCounts;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.RowCounts;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.views.BucketLength;
 import org.questdbsf.views.MaterializedView;
 

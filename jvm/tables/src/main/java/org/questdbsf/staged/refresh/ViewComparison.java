@@ -1,7 +1,7 @@
 package org.questdbsf.staged.refresh;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -13,9 +13,9 @@ import java.util.stream.IntStream;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
 
 /**

@@ -1,7 +1,7 @@
 package org.questdbsf.staged.refresh;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -11,8 +11,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.views.MaterializedView;
 import org.questdbsf.views.ViewList;
 import org.questdbsf.views.ViewRestart;

@@ -13,11 +13,11 @@ import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Rejects an overwrite without a condition if the user may have meant other days than those that it

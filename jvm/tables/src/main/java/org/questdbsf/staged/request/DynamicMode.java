@@ -11,9 +11,9 @@ import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.PartitionUnit;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Spark's dynamic partition overwrite, which replaces only the days that get new rows. This record

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.staged.server.RowFilter;
+import org.questdbsf.server.RowFilter;
 
 /**
  * Converts between the values of a table's partition columns and SQL. A value is read and compared

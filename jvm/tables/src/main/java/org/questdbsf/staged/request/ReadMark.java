@@ -1,7 +1,7 @@
 package org.questdbsf.staged.request;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.util.List;
@@ -13,8 +13,8 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**

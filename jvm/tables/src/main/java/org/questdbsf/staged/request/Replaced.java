@@ -4,9 +4,9 @@ import java.time.ZoneId;
 import java.util.Optional;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.metadata.Partitioning;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 
 /** Which old rows of a table an overwrite, a DELETE or an atomic append removes. */
 public sealed interface Replaced {

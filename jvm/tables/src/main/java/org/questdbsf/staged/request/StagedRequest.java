@@ -2,7 +2,7 @@ package org.questdbsf.staged.request;
 
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 
 /**
  * What a statement asks of a staged write.

@@ -1,7 +1,7 @@
 package org.questdbsf.staged.request;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 import static org.questdbsf.swap.SwapNames.prefix;
 
 import java.util.Collection;

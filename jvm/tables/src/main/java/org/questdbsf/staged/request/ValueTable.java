@@ -1,6 +1,6 @@
 package org.questdbsf.staged.request;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.List;
 import org.questdbsf.error.EscapingLogger;
@@ -8,7 +8,7 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.filter.ValueLists;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.WarningLog;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 import org.slf4j.Logger;
 
 /**

@@ -12,10 +12,10 @@ import org.questdbsf.metadata.Partitioning;
 import org.questdbsf.metadata.RecordedPartitioning;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * The rows that a dynamic overwrite replaces in a table with partition columns other than time:

@@ -10,9 +10,9 @@ import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Obstacle;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Rejects a staged write whose rows differ but have equal deduplication keys, because the table

@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * What a table must have to take the target's name. A server that crashes can lose the table's

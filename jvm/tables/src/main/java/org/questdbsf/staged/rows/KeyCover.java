@@ -7,9 +7,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Finds out whether the keys of an overwrite's new rows cover those of the old rows. If so, one

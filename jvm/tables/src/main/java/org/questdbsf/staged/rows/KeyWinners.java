@@ -1,7 +1,7 @@
 package org.questdbsf.staged.rows;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.HashSet;
 import java.util.List;
@@ -12,10 +12,10 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Obstacle;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Decides in the staging table which of several rows with equal deduplication keys the target will

@@ -5,11 +5,11 @@ import java.util.Set;
 import java.util.StringJoiner;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.BeforeImage;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Notices changes of the stored rows that have the keys of some new rows, and of no others. The new

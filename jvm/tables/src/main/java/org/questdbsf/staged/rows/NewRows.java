@@ -1,7 +1,7 @@
 package org.questdbsf.staged.rows;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.util.Collection;
@@ -10,11 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Obstacle;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Selects the rows that a write must copy from its temporary staging table to the user's table:

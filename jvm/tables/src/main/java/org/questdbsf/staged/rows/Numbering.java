@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * How Spark tasks number the rows that they send to a staging table, so that retries cause no

@@ -9,13 +9,13 @@ import org.questdbsf.metadata.KafkaKeys;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.server.RowFilter;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.TargetTable;
-import org.questdbsf.staged.server.RowFilter;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * Checks a write's new rows before they are moved from its temporary staging table to the user's

@@ -1,7 +1,7 @@
 package org.questdbsf.staged.rows;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -11,12 +11,12 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.Checksums;
-import org.questdbsf.staged.server.LostInsert;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.LostInsert;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Copies a write's new rows from its temporary staging table into another table by INSERT ...

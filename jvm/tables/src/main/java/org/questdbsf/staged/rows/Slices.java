@@ -8,7 +8,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.LongAdder;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Threads;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Runs a statement for each of some time ranges, two at a time. A server compares keys and copies

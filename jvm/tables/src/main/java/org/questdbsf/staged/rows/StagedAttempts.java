@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Set;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * Sums up what Spark's task attempts have put into a staging table, the temporary table for a

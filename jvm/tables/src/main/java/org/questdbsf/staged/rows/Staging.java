@@ -1,7 +1,7 @@
 package org.questdbsf.staged.rows;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.util.Collection;
@@ -20,15 +20,15 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.RowSet;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.KeptValues;
 import org.questdbsf.staged.request.Obstacle;
 import org.questdbsf.staged.request.StagingTables;
 import org.questdbsf.staged.request.TargetTable;
 import org.questdbsf.staged.request.VersionColumn;
-import org.questdbsf.staged.server.Partitions;
-import org.questdbsf.staged.server.RowSet;
-import org.questdbsf.staged.server.StagingSql;
-import org.questdbsf.staged.server.TimeRanges;
 
 /**
  * The staging table of a running write: a temporary table that collects the rows of Spark's tasks

@@ -9,6 +9,8 @@ import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.metadata.WalMetadata.Write;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.server.WindowEvidence.Entry;
 
 /**

@@ -1,6 +1,6 @@
 package org.questdbsf.staged.server;
 
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -9,6 +9,9 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Partitions;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /** A dropped partition returns in its table's default format. This class makes it Parquet again. */
 public record ParquetFormat(StagingSql db, TableDescription table) {

@@ -8,6 +8,9 @@ import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.Checksums;
+import org.questdbsf.server.StagingSql;
+import org.questdbsf.server.TimeRanges;
 
 /**
  * A sample of the oldest rows in some time ranges, taken before their partitions are dropped, to

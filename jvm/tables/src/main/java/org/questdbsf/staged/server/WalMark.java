@@ -4,6 +4,7 @@ import java.util.List;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.server.StagingSql;
 
 /**
  * The position of a table's WAL, with the server's counters of the transactions so far. The default

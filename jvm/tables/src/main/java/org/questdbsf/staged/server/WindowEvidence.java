@@ -2,6 +2,7 @@ package org.questdbsf.staged.server;
 
 import java.util.List;
 import java.util.Set;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.server.LogWindow.Counts;
 
 /**

@@ -1,6 +1,7 @@
 package org.questdbsf.staged.server;
 
 import java.util.List;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.server.LogWindow.Interference;
 import org.questdbsf.staged.server.WindowEvidence.Entry;
 

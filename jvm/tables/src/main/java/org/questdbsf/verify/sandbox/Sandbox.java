@@ -21,7 +21,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
-import org.questdbsf.staged.server.StagingSql;
+import org.questdbsf.server.StagingSql;
 
 /**
  * The connections and tables of one trial. It has its own context, so trials share no cache, and

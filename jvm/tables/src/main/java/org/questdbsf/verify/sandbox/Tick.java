@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.TimeRanges;
 
 /** A row of most trials' tables, whose columns are {@code ts}, {@code k} and {@code v}. */
 public record Tick(Instant time, String key, Long value) implements Comparable<Tick> {

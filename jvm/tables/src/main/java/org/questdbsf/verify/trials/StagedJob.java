@@ -6,6 +6,7 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.OpenWrite;
 import org.questdbsf.staged.PlannedWrite;
 import org.questdbsf.staged.PreparedWrite;
@@ -15,7 +16,6 @@ import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.StagedRequest;
 import org.questdbsf.staged.rows.Committed;
 import org.questdbsf.staged.rows.Numbering;
-import org.questdbsf.staged.server.TimeRanges;
 import org.questdbsf.verify.sandbox.Sandbox;
 import org.questdbsf.verify.sandbox.Tick;
 

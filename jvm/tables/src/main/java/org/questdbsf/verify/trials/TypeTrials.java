@@ -14,7 +14,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.verify.sandbox.BareConnection;
 import org.questdbsf.verify.sandbox.Expect;
 import org.questdbsf.verify.sandbox.Sandbox;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.questdbsf.staged.server.TimeRanges;
+import org.questdbsf.server.TimeRanges;
 
 class ViewBucketsTest {
   @ParameterizedTest

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Obstacle;
-import org.questdbsf.staged.server.TimeRanges;
 
 class SlicesTest {
   private static final List<TimeRanges> SECONDS =

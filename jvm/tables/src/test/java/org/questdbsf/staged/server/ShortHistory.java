@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.server.LogWindow.Counts;
 import org.questdbsf.staged.server.WindowEvidence.Entry;
 

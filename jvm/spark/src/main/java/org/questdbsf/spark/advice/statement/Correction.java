@@ -15,7 +15,7 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.spark.options.ForeignAddress;
 import org.questdbsf.spark.options.OptionDraft;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.write.start.StartCheck;
+import org.questdbsf.spark.write.start.DryRun;
 
 /**
  * Writes one error from a refusal and a draft. The error keeps the refusal's code and begins with
@@ -62,7 +62,7 @@ public final class Correction {
   public static void rehearse(
       SfOptions options, StructType rows, boolean streaming, boolean connects) {
     try {
-      new StartCheck(options, rows, streaming, "preview").preview(connects);
+      new DryRun(options, rows, streaming, "preview").preview(connects);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new SfException(ErrorCode.CONNECT_FAILED, "the other checks were interrupted.", e);

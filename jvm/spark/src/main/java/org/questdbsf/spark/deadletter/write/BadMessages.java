@@ -15,6 +15,7 @@ import org.questdbsf.spark.deadletter.executor.RowDeadLetters;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.task.ForwardingWriter;
 import org.questdbsf.spark.write.task.SfCommitMessage;
 import org.questdbsf.spark.write.task.SfDataWriter;
@@ -72,7 +73,7 @@ public final class BadMessages {
                 LetterLimit.tooMany(LetterLimit.valueIn(settings), "micro-batch"),
                 Math.round(batch.stream().mapToDouble(Tally::bad).sum()),
                 batch.stream().mapToLong(Tally::messages).sum(),
-                settings.mayDuplicate() && !settings.holdsRows() ? DUPLICATES : "",
+                settings.route() == Route.Direct.AT_LEAST_ONCE ? DUPLICATES : "",
                 failing.get(0).lastError());
     throw SinkException.of(new SfException(failing.get(0).code(), text));
   }

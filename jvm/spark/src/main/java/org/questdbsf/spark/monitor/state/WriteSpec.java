@@ -92,7 +92,7 @@ public record WriteSpec(
 
   /** Whether the rows go to a staging table first, from which they are copied to the target. */
   boolean usesStagingTable() {
-    return settings != null && settings.staged() != null;
+    return settings != null && settings.isStaged();
   }
 
   /** Writes with equal keys share lanes. A sink keeps its key when restarted with other options. */

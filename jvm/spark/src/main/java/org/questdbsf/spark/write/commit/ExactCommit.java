@@ -39,6 +39,7 @@ import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.slf4j.Logger;
@@ -87,7 +88,7 @@ public final class ExactCommit {
   /** Identifies the write. Call this before any wait, so that a checkpoint knows this release. */
   public void identify() {
     SfOptions options = run.options();
-    if (!run.settings().holdsRows() || run.settings().holdsVersions()) {
+    if (!(run.settings().route() instanceof Route.Held held) || held == Route.Held.VERSIONS) {
       // Another write of a foreachBatch, as to a table with keys, says nothing about the markers.
       if (run.settings().streaming() || ExactWrites.areTurnedOff(options)) {
         run.writesDirectly();
@@ -114,7 +115,7 @@ public final class ExactCommit {
   /** Call this last before the tasks start, because Spark aborts only a job that has a factory. */
   @Nullable
   public Holding begin(int tasks, ConnectionBudget connections) {
-    if (run.settings().holdsRows()) {
+    if (run.settings().route() instanceof Route.Held) {
       long resultBytes = context.conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
       budget = connections;
 
@@ -169,7 +170,7 @@ public final class ExactCommit {
   private void commit(List<HeldOutput.Result> held, boolean hadRetries) {
     LaneSettings settings = run.settings();
     boolean isRouteless = isRouteless();
-    if (isRouteless && settings.holdsVersions()) {
+    if (isRouteless && settings.route() == Route.Held.VERSIONS) {
       throw new SfException(
           ErrorCode.CONNECT_FAILED,
           "Cannot write to %s with version_column, because only the executors reach QuestDB, and the driver compares the versions. No row was stored. Give the driver a route to the server."
@@ -195,7 +196,7 @@ public final class ExactCommit {
             ExactWrites.durability(settings.options()));
     hasCommitted = true;
     try (rows) {
-      if (settings.holdsVersions()) {
+      if (settings.route() == Route.Held.VERSIONS) {
         new VersionAppend(
                 servers,
                 settings.config().reconnectMaxDurationMillis(),
@@ -231,7 +232,7 @@ public final class ExactCommit {
 
   /** The stream's {@code RemovalCheck} warns for other writes, without the markers' evidence. */
   private void warnOfRestoredRows(QueryRegistry registry, String table) {
-    if (run.settings().holdsAllRows()) {
+    if (run.settings().route().holdsAllRows()) {
       registry.warn(
           run,
           new Warning(
@@ -308,7 +309,7 @@ public final class ExactCommit {
       JobWatch.await(results.job().tasksEnded, KILLED_TASKS_SECONDS);
       dropStagingTables();
     }
-    return !run.settings().holdsAllRows()
+    return !run.settings().route().holdsAllRows()
         ? reports
         : reports.stream()
             .map(report ->

@@ -28,9 +28,11 @@ final class HeldMemory {
       PerContext.of(() -> new HeldMemory(Runtime.getRuntime().maxMemory() / HEAP_SHARE));
 
   private final Map<String, Long> lastNeeds = new LruMap<>(MAX_WRITERS);
+  private final long limit;
   private long free;
 
   HeldMemory(long limitBytes) {
+    this.limit = limitBytes;
     this.free = limitBytes;
   }
 
@@ -38,9 +40,10 @@ final class HeldMemory {
     return SHARED.in(EngineContext.shared());
   }
 
-  /** Returns the reserved bytes. A writer whose last batch was small gets less. */
+  /** Returns the reserved bytes. Beside other writes, one whose last batch was small gets less. */
   synchronized long reserve(String writer, long atMost) {
-    long wanted = Math.max(LEAST_WANTED_BYTES, GROWTH * lastNeeds.getOrDefault(writer, MOST_BYTES));
+    long needed = free == limit ? MOST_BYTES : lastNeeds.getOrDefault(writer, MOST_BYTES);
+    long wanted = Math.max(LEAST_WANTED_BYTES, GROWTH * needed);
     long reserved = Math.min(Math.min(wanted, atMost), Math.min(MOST_BYTES, free / FREE_SHARE));
     free -= reserved;
     return reserved;

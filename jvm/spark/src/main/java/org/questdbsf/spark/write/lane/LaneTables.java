@@ -364,7 +364,7 @@ public final class LaneTables {
   /** The keys of the user's table as the lane has seen them, or else the driver or the options. */
   private List<String> likelyKeys(String table, LaneSettings settings) {
     TableState state = check.known().get(table);
-    if (settings.staged() == null && isKnownToExist(state)) {
+    if (!settings.isStaged() && isKnownToExist(state)) {
       return state.table().dedupKeys();
     }
     return settings.keys().isEmpty()

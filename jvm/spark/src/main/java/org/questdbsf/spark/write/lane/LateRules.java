@@ -113,7 +113,7 @@ record LateRules(LaneSettings settings, KnownTables known) {
   private Optional<SfException> ofZones(
       TableDescription table, @Nullable Map<String, RecordedType> types) {
     SfOptions options = settings.options();
-    if (types == null || settings.staged() != null || !options.on(SfOption.RECORD_TYPES)) {
+    if (types == null || settings.isStaged() || !options.on(SfOption.RECORD_TYPES)) {
       return Optional.empty();
     }
     RowPlan plan = settings.plan().fittedTo(table);
@@ -121,7 +121,7 @@ record LateRules(LaneSettings settings, KnownTables known) {
   }
 
   private Optional<SfException> ofNewColumns(TableDescription table) {
-    return settings.staged() == null
+    return !settings.isStaged()
         ? ZeroFills.ofNewColumns(settings.options(), settings.plan(), table)
         : Optional.empty();
   }
@@ -129,7 +129,7 @@ record LateRules(LaneSettings settings, KnownTables known) {
   /** Only a staged write could compare its keys with the stored ones, so any value counts. */
   private Optional<SfException> ofOmissions(TableDescription table) {
     if (settings.isInStream()
-        || settings.staged() != null
+        || settings.isStaged()
         || settings.options().allowed().lifts(ErrorCode.COLUMNS_OMITTED)) {
       return Optional.empty();
     }

@@ -441,7 +441,7 @@ public final class TaskRows {
     }
     lane.tables().checkRows(buffer.block, settings);
     long bytes = buffer.block.encodedBytes();
-    if (settings.staged() != null) { // a write through a staging table may have a size limit
+    if (settings.isStaged()) { // a write through a staging table may have a size limit
       settings.staged().checkSize(publishedBytes + bytes);
     }
     RowRange rowRange = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
@@ -553,7 +553,7 @@ public final class TaskRows {
   }
 
   private boolean isHeld(String table) {
-    boolean isHeld = held != null && (settings.holdsAllRows() || lacksKeys(table));
+    boolean isHeld = held != null && (settings.route().holdsAllRows() || lacksKeys(table));
     if (held != null && !isHeld) { // the driver has not seen this table
       TxnOptions.rejectUpsert(settings.options(), SfOptions.target(table));
     }
@@ -561,7 +561,8 @@ public final class TaskRows {
   }
 
   private boolean lacksKeys(String table) {
-    return settings.mayDuplicate()
+    return !settings.isStaged()
+        && settings.keys().isEmpty()
         && lane.tables().keys(table).map(List::isEmpty).orElseGet(() -> !settings.expectsKeys());
   }
 

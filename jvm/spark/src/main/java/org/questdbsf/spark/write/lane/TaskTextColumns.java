@@ -13,7 +13,7 @@ public final class TaskTextColumns {
 
   /** Call this after {@link TaskRows#commit}, when the lane knows most about the tables. */
   public static List<TextColumn> of(TaskRows rows, LaneSettings settings) {
-    if (settings.staged() != null) {
+    if (settings.isStaged()) {
       return List.of(); // the driver has seen the user's table, and the lane has not
     }
     return rows.tables().keySet().stream()

@@ -15,7 +15,6 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.LiveHistory;
 import org.questdbsf.metadata.ReadOnlyPartitions;
@@ -46,7 +45,7 @@ import org.questdbsf.staged.rows.Numbering;
  * @param times the times that the table took when the query started; null if the driver has not
  *     seen it
  * @param keys the deduplication keys that the table had then; empty if the driver has not seen it
- * @param staged null unless {@code plan} names a staging table
+ * @param route how the rows reach their table
  * @param recorded fits the plan to a table's recorded Spark types
  * @param letters null without {@code dead_letter_dir}
  * @param enclosing null outside {@code foreachBatch}
@@ -63,7 +62,7 @@ public record LaneSettings(
     OnMissingTable onMissing,
     Times times,
     List<String> keys,
-    Staged staged,
+    Route route,
     RecordedColumns recorded,
     DeadLetterDir letters,
     EnclosingBatch enclosing,
@@ -97,28 +96,6 @@ public record LaneSettings(
     /** These times without the TTL. */
     public Times withExpired() {
       return new Times(RetentionFloor.NONE, readOnly, LiveHistory.NONE, /* takesExpired= */ true);
-    }
-  }
-
-  /**
-   * What the tasks of a staged write add to their rows, and how much they may send.
-   *
-   * @param ttl the time to live that the staging table lacks until its rows are counted, or null
-   * @param appends false for an overwrite, a creation and a MERGE, which replace no row unawares
-   * @param comparesKeys whether the commit rejects different rows with equal keys
-   */
-  public record Staged(
-      Numbering numbering, long maxBytes, String ttl, boolean appends, boolean comparesKeys)
-      implements Serializable {
-    /** Throws LIMIT_EXCEEDED if a task, or all of them, have sent too much. */
-    public void checkSize(long bytes) {
-      if (bytes > maxBytes) {
-        throw new SfException(
-                ErrorCode.LIMIT_EXCEEDED,
-                "the rows have more than atomic_max_bytes=%s bytes, so the table is unchanged. Write fewer at once, or raise the limit if the server has the memory."
-                    .formatted(maxBytes))
-            .with(Reason.OVER_ATOMIC_LIMIT);
-      }
     }
   }
 
@@ -169,24 +146,14 @@ public record LaneSettings(
     return streaming || enclosing != null;
   }
 
-  /** False if repeated rows are known to leave no duplicates, as in a staged write. */
-  public boolean mayDuplicate() {
-    return staged == null && keys.isEmpty();
+  /** Whether {@link #plan} names a staging table. */
+  public boolean isStaged() {
+    return route instanceof Route.Staged;
   }
 
-  /** Whether tasks leave their rows to the driver, unless they find that their table has keys. */
-  public boolean holdsRows() {
-    return holdsVersions() || (staged == null && keys.isEmpty() && ExactWrites.apply(options));
-  }
-
-  /** Whether tasks leave all rows to the driver, which compares them with the stored versions. */
-  public boolean holdsVersions() {
-    return staged == null && plan.versionColumn(options).isPresent();
-  }
-
-  /** Whether the table is known to get no row before the driver commits. */
-  public boolean holdsAllRows() {
-    return holdsVersions() || (holdsRows() && times != null && !expectsKeys());
+  /** The route of a write that {@link #isStaged}. */
+  public Route.Staged staged() {
+    return (Route.Staged) route;
   }
 
   /**
@@ -209,7 +176,7 @@ public record LaneSettings(
         onMissing,
         times,
         keys,
-        staged,
+        route,
         recorded,
         letters,
         enclosing,
@@ -219,7 +186,7 @@ public record LaneSettings(
   /** Returns these settings with other checks for the tasks. */
   public LaneSettings with(RowGuards others) {
     return new LaneSettings(
-        options, config, plan, streaming, queryId, run, senderId, onMissing, times, keys, staged,
+        options, config, plan, streaming, queryId, run, senderId, onMissing, times, keys, route,
         recorded, letters, enclosing, others);
   }
 
@@ -238,7 +205,7 @@ public record LaneSettings(
 
   /** Whether tasks must find the rows that replace each other, since no commit compares them. */
   public boolean tasksCompareKeys() {
-    return (staged == null || !staged.comparesKeys())
+    return (!isStaged() || !staged().comparesKeys())
         && !options.allowed().lifts(ErrorCode.ROWS_MERGED);
   }
 
@@ -275,7 +242,7 @@ public record LaneSettings(
         OnMissingTable.FAIL,
         empty || (times != null && write.rewritesStoredRows()) ? Times.ALL : times,
         keys,
-        new Staged(numbering, maxBytes, write.ttl().orElse(null), appends, comparesKeys),
+        new Route.Staged(numbering, maxBytes, write.ttl().orElse(null), appends, comparesKeys),
         recorded,
         letters,
         enclosing,
@@ -284,12 +251,12 @@ public record LaneSettings(
 
   /** The user's table, where a staged write has its staging table. Takes null too. */
   public String userTable(String written) {
-    return staged != null && plan.table().equals(written) ? options.get(SfOption.TABLE) : written;
+    return isStaged() && plan.table().equals(written) ? options.get(SfOption.TABLE) : written;
   }
 
   /** Saves dead letters under the user's table, because they outlive a staging table. */
   public DeadLetterSink forUser(DeadLetterSink sink) {
-    if (staged == null) {
+    if (!isStaged()) {
       return sink;
     }
     return ofStaging(sink, userTable(plan.table()));
@@ -349,9 +316,9 @@ public record LaneSettings(
   /** The requirements on a table for these rows. */
   public TableSpec table(String name) {
     // The driver has checked the keys of a staged write's own table.
-    SfOptions required = staged == null ? options : options.without(SfOption.DEDUP_KEYS);
+    SfOptions required = !isStaged() ? options : options.without(SfOption.DEDUP_KEYS);
     return SenderSettings.table(
-        required, plan, name, onMissing, staged == null ? null : staged.ttl());
+        required, plan, name, onMissing, !isStaged() ? null : staged().ttl());
   }
 
   @Override

@@ -38,7 +38,7 @@ public final class TaskLanes {
   public TaskLanes(LanePools pools, LaneSettings settings) {
     this.pools = pools;
     this.settings = settings;
-    if (settings.staged() != null) {
+    if (settings.isStaged()) {
       StandIns.addStaging(settings.plan().table(), settings.userTable(settings.plan().table()));
     }
     this.pool = pools.getOrCreatePool(settings);

@@ -108,7 +108,7 @@ public final class NullIds {
 
   /** Whether a null in a key that identifies rows fails a write. */
   public static boolean areRejected(LaneSettings settings) {
-    return (settings.staged() == null || settings.staged().appends())
+    return (!settings.isStaged() || settings.staged().appends())
         && !settings.options().allowed().lifts(ErrorCode.NULL_DEDUP_KEY);
   }
 

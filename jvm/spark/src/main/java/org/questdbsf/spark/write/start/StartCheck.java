@@ -3,10 +3,10 @@ package org.questdbsf.spark.write.start;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.Dataset;
-import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.admission.TableSpec;
@@ -21,26 +21,22 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
 import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
-import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.options.TxnOptions;
-import org.questdbsf.spark.query.BatchResults;
 import org.questdbsf.spark.query.StreamPlan;
-import org.questdbsf.spark.query.StreamPlan.Grouping;
-import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.write.plan.EnclosingBatch;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.spark.write.plan.ImpliedOptions;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.OwnTimestamps;
 import org.questdbsf.spark.write.plan.RecordedColumns;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.plan.RowGuards;
 import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.plan.SchemaCheck;
@@ -53,8 +49,8 @@ import org.slf4j.Logger;
 /**
  * Runs on the driver before the first row of a query run: checks the options and the schema, and
  * makes one bounded attempt to reach a server. Fails if a server refuses the query or the settings
- * fit no server. If no server answers, it logs one warning and the query continues. {@link
- * #preview} takes the same steps, but creates nothing. An instance serves one call.
+ * fit no server. If no server answers, it logs one warning and the query continues. A {@link
+ * DryRun} takes the same steps without a write. An instance serves one call.
  */
 public final class StartCheck {
   private static final Logger LOG = EscapingLogger.of(StartCheck.class);
@@ -72,7 +68,7 @@ public final class StartCheck {
   @Nullable private Replaced replaced; // null for an append
   @Nullable private OmittedColumns omitted;
   private RowGuards guards = RowGuards.NONE;
-  private Runnable queryRules = () -> {};
+  private Consumer<WriteFacts> queryRules = facts -> {};
   private SfOptions options;
   private SenderConfig config;
   @Nullable private TableDescription live; // the table before any creation
@@ -129,18 +125,11 @@ public final class StartCheck {
     return settings();
   }
 
-  /** Runs the checks of a batch write, but creates nothing and logs nothing. */
-  public void rehearse() throws InterruptedException {
-    if (enclosing != null) {
-      SparkRules.checkReplacement(options);
-    }
-    check(SparkRules.impliedBy(options), Reach.READ);
-  }
-
   private LaneSettings settings() {
     boolean mustStay =
         (target.server() != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail"))
             || (creation.action() == OnMissingTable.CREATE_ONCE && target.times() != null);
+    List<String> keys = live == null ? List.of() : List.copyOf(live.dedupKeys());
     return new LaneSettings(
         options,
         config,
@@ -151,8 +140,8 @@ public final class StartCheck {
         senderId(),
         mustStay ? OnMissingTable.FAIL : creation.action(), // it exists now; losing it is an error
         mayHaveExpired && target.times() != null ? target.times().withExpired() : target.times(),
-        live == null ? List.of() : List.copyOf(live.dedupKeys()),
-        null,
+        keys,
+        Route.ofAppend(options, plan, keys, /* isTableKnown= */ target.times() != null),
         recorded,
         letters,
         enclosing,
@@ -160,121 +149,52 @@ public final class StartCheck {
   }
 
   /**
-   * Previews the result of {@link #run} without changing anything on a server. A missing table that
-   * may not be created is a result, not an error.
-   *
-   * @param connects false if it is known that no server answers
-   * @throws SfException if a check fails
-   */
-  public WritePreview preview(boolean connects) throws InterruptedException {
-    check(SparkRules.impliedBy(options), connects ? Reach.READ : Reach.NONE);
-    String ddl = isMissing() ? spec.createDdl() : null;
-    return new WritePreview(
-        options,
-        plan,
-        target.status(),
-        spec == null ? "rows name the tables" : target.note(),
-        ddl,
-        warnings.stream().filter(one -> !options.ignoredWarnings().hides(one.code())).toList());
-  }
-
-  /**
-   * The result of {@link #createTable}.
-   *
-   * @param outage why no server has checked the table; null if one has
-   * @param outageMillis how long the write would wait for a server; 0 for no limit
-   * @param newColumns the statements that add the columns which the rows would add
-   */
-  public record Setup(@Nullable String outage, long outageMillis, List<String> newColumns) {}
-
-  /**
-   * Checks and creates the table as {@link #run} does, and records the types of its new columns.
-   *
-   * @throws SfException if a check fails
-   */
-  public Setup createTable() throws InterruptedException {
-    check(SparkRules.impliedBy(options), Reach.TABLE);
-    return new Setup(
-        target.outage(),
-        config.reconnectMaxDurationMillis(),
-        target.admitted() == null ? List.of() : spec.additionsTo(target.admitted()));
-  }
-
-  /**
    * Adds rules that need the write's query. {@link #run} applies them once it has looked the table
    * up, and before it creates the table.
    */
-  public void alsoCheck(Runnable rules) {
+  public void alsoCheck(Consumer<WriteFacts> rules) {
     queryRules = rules;
   }
 
-  /** Within {@link #alsoCheck}: rejects upserts that do not fit the sink's aggregation. */
-  public void checkGrouping(StreamPlan stream, @Nullable StreamingQuery query) {
-    List<String> keys = keys().ofUpdates();
-    stream
-        .grouping()
-        .or(() -> keys.isEmpty() || query == null ? Optional.empty() : Grouping.of(query))
-        .map(grouping -> new GroupingRules(options, grouping, isMissing()))
-        .ifPresent(rules -> {
-          rules.checkKeys(keys, stream.updateMode() == Answer.YES);
-          if (stream.updateMode() == Answer.YES) {
-            rules.checkFilter();
-          }
-        });
+  /** What the checks have found so far. */
+  public WriteFacts facts() {
+    return new WriteFacts(
+        options,
+        flat,
+        plan,
+        config == null ? List.of() : config.endpoints(),
+        live,
+        Optional.ofNullable(target.admitted() == null ? live : target.admitted()),
+        target.isMissing(),
+        creation.action(),
+        target.lookupBegan(),
+        enclosing != null,
+        warnings::add);
   }
 
-  /** Within {@link #alsoCheck}: applies the {@link ForeachBatchRules}, on whichever thread. */
-  public void checkForeachBatch(StreamingQuery stream, WritePlan write, StructType frame) {
-    var rules =
-        new ForeachBatchRules(
-            options, keys().ofTable(), enclosing != null, StartOptions.sparkConf());
-    warnings.addAll(
-        BatchResults.of(stream, write, frame)
-            .map(results -> rules.ofResults(results, isMissing()))
-            .orElseGet(rules::ofRows));
+  /** Takes the steps for a {@link DryRun}, and returns what the server has shown. */
+  TargetLookup rehearse(Reach reach) throws InterruptedException {
+    check(SparkRules.impliedBy(options), reach);
+    return target;
   }
 
-  /** The table as the checks have last seen it, after any creation. */
-  public Optional<TableDescription> table() {
-    return Optional.ofNullable(target.admitted() == null ? live : target.admitted());
+  /** What the write requires of its table; null if the rows name the tables. */
+  @Nullable
+  TableSpec spec() {
+    return spec;
   }
 
-  /** The columns of the rows, once the checks have planned them. */
-  public RowPlan plan() {
-    return plan;
+  SenderConfig config() {
+    return config;
   }
 
-  /** The addresses of the write, once the checks have begun. */
-  public List<Endpoint> servers() {
-    return config.endpoints();
-  }
-
-  /** Whether the table was missing when the checks looked it up. */
-  public boolean isMissing() {
-    return target.isMissing();
-  }
-
-  /** Whether the table has deduplication keys. For an unknown one, the options decide. */
-  public boolean hasKeys() {
-    return live == null ? ExactWrites.expectKeys(options) : !live.dedupKeys().isEmpty();
-  }
-
-  private FrameKeys keys() {
-    return new FrameKeys(options, flat, live, isMissing());
-  }
-
-  /** How each column fits a table, also after a check has failed. */
-  public List<SchemaCheck.ColumnMatch> columns(TableDescription table) {
-    return SchemaCheck.columns(ImpliedOptions.of(options, schema, table, false), schema, table);
-  }
-
-  /** The options with the defaults that the checks have filled in so far. */
-  public SfOptions options() {
-    return options;
+  /** As {@link #warnings}, without those of the process and of the option ignore_warnings. */
+  List<Warning> ownWarnings() {
+    return warnings;
   }
 
   /** What the checks may do on a server. */
-  private enum Reach {
+  enum Reach {
     NONE,
     READ,
     /** Creates the table, but does not begin a write. */
@@ -307,11 +227,11 @@ public final class StartCheck {
     options = creation.decide(options, answers, warnings::add);
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
     options = SparkRules.withLinger(options, stream);
-    if (!hasKeys() && replaced == null && (live != null || isMissing())) {
+    if (!facts().hasKeys() && replaced == null && (live != null || target.isMissing())) {
       ExactWrites.checkLinger(options);
     }
     if (appends && !streaming) {
-      options = TxnOptions.ofAppend(options, hasKeys(), Sessions::setting);
+      options = TxnOptions.ofAppend(options, facts().hasKeys(), Sessions::setting);
     }
     List<String> keys = live == null ? null : live.dedupKeys();
     SparkRules.duplicatesWarning(options, stream, keys).ifPresent(warnings::add);
@@ -325,7 +245,7 @@ public final class StartCheck {
     if (plan.designated() == null) {
       creation.checkServerTime(options, plan);
     }
-    VersionRules.requireKeys(options, live, isMissing());
+    VersionRules.requireKeys(options, live, target.isMissing());
     if (appends) {
       VersionRules.checkColumn(options, plan);
     }
@@ -338,7 +258,7 @@ public final class StartCheck {
           .ifPresent(warnings::add);
     }
     StartWarnings.ofUnits(options, plan).ifPresent(warnings::add);
-    queryRules.run();
+    queryRules.accept(facts());
     if (table == null) {
       SenderSettings.table(
           options, plan, "<table_column>", creation.action()); // validates the DDL options
@@ -347,7 +267,7 @@ public final class StartCheck {
     spec = SenderSettings.table(options, plan, table, creation.action());
     if (answers) {
       if (reach == Reach.CREATE && !staged) {
-        MarkerCheck.run(options, target.sql(), target.server(), live, isMissing());
+        MarkerCheck.run(options, target.sql(), target.server(), live, target.isMissing());
         mayHaveExpired = MarkerCheck.mayHaveExpired(options, target.sql(), target.server(), live);
       }
       admit(reach);
@@ -364,11 +284,6 @@ public final class StartCheck {
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();
     }
-  }
-
-  /** Within {@link #alsoCheck}: whether the table is about to be created, and no option says so. */
-  public boolean createsByDefault() {
-    return isMissing() && creation.action() == OnMissingTable.CREATE_ONCE;
   }
 
   /** Gives the rows of a batch write, which are read if they decide a new table's time. */
@@ -398,21 +313,19 @@ public final class StartCheck {
     if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
       rules.checkNewColumns();
     }
+    // The other rules depend on the save mode, or on the stream's checkpoint.
     if (reach == Reach.READ && !streaming && enclosing == null) {
       rules.checkZeros(/* resumes= */ false);
-    }
-    if (reach != Reach.CREATE) {
-      return; // the other rules depend on the save mode, or on the stream's checkpoint
-    }
-    if (streaming) {
+    } else if (reach == Reach.CREATE && streaming) {
       guards = rules.checkStream(creation.resumes());
-      return;
-    }
-    omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);
-    if (!omitted.isEmpty() && !staged) {
-      LOG.info("The rows lack the {}, so they are staged to check that no value is lost.", omitted);
-      staged = true;
-      admit(reach); // a staged write needs more of the table's description
+    } else if (reach == Reach.CREATE) {
+      omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);
+      if (!omitted.isEmpty() && !staged) {
+        LOG.info(
+            "The rows lack the {}, so they are staged to check that no value is lost.", omitted);
+        staged = true;
+        admit(reach); // a staged write needs more of the table's description
+      }
     }
   }
 
@@ -424,12 +337,6 @@ public final class StartCheck {
   /** Accepts any lookup of the table since this time, in clock nanoseconds. */
   public void asOf(long time) {
     target.asOf(time);
-  }
-
-  /** Since when the checks have accepted a lookup of the table; null if they needed none. */
-  @Nullable
-  public Long lookupBegan() {
-    return target.lookupBegan();
   }
 
   /** Makes these the checks of a staged write. */
@@ -457,7 +364,7 @@ public final class StartCheck {
 
   /** Checks the table against the plan. */
   private void admit(Reach reach) throws InterruptedException {
-    if (reach == Reach.READ && isMissing()) {
+    if (reach == Reach.READ && target.isMissing()) {
       if (options.createsTable()) {
         target.verifyNew(spec);
       }

@@ -16,7 +16,7 @@ public final class StreamRehearsal {
       throws InterruptedException {
     SparkRules.check(options, stream);
     if (!HiddenTime.isServers(options.text(SfOption.TIMESTAMP))) { // which the sink cannot plan
-      new StartCheck(options, info.schema(), true, info.queryId()).rehearse();
+      new DryRun(options, info.schema(), true, info.queryId()).rehearse();
     } else if (options.on(SfOption.EXACTLY_ONCE) || options.on(SfOption.REQUIRE_DEDUP)) {
       // Keys need the rows' own time.
       OptionRules.requireTimestamp(options.without(SfOption.TIMESTAMP));

@@ -37,7 +37,7 @@ public record WritePreview(
    */
   public static String jsonOf(StructType schema, Map<String, String> options, boolean streaming)
       throws InterruptedException {
-    return new StartCheck(SfOptions.of(options), schema, streaming, "preview").preview(true).json();
+    return new DryRun(SfOptions.of(options), schema, streaming, "preview").preview(true).json();
   }
 
   /**

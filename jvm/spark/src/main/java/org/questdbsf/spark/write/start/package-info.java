@@ -6,13 +6,13 @@
  * words a {@code ConnectRefusal}. {@code MissingTable} decides on a new table, whose timestamp
  * {@code NewTableTime} takes from a {@code TimeChoice}. {@code RecordFit} applies the recorded
  * types. {@code ValueRules} rejects columns that would invent or erase values. {@code
- * StartWarnings} and {@code StartLog} report the result, and a {@code WritePreview} shows it
- * without a write.
+ * StartWarnings} and {@code StartLog} report the result, and a {@code DryRun} shows it as a {@code
+ * WritePreview}, without a write.
  *
- * <p>For streams, {@code GroupingRules} compares the {@code FrameKeys} with an aggregation, and
- * {@code WrittenColumns} notices a lost column. {@code MicroBatches} finds the stream of a write in
- * {@code foreachBatch}, which has the {@code ForeachBatchRules}, and {@code RowIdClaims} keeps the
- * row IDs of its writes apart.
+ * <p>The rules that need the query see the {@code WriteFacts}. For streams, {@code GroupingRules}
+ * compares the {@code FrameKeys} with an aggregation, and {@code WrittenColumns} notices a lost
+ * column. {@code MicroBatches} finds the stream of a write in {@code foreachBatch}, which has the
+ * {@code ForeachBatchRules}, and {@code RowIdClaims} keeps the row IDs of its writes apart.
  *
  * <p>Must not depend on: the registry in {@code monitor}, or the tasks of a write.
  */

@@ -39,8 +39,7 @@ public final class LaneWriter {
     this.task = task;
     this.lanes = lanes;
     this.position = position;
-    this.rowNumbers =
-        settings.staged() == null ? null : settings.staged().numbering().of(task.id());
+    this.rowNumbers = settings.isStaged() ? settings.staged().numbering().of(task.id()) : null;
     this.observer = observer;
     this.order = new LaneOrder(task.stamp());
     this.totals = new LaneTotals(task);

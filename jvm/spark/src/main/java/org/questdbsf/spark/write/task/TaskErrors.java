@@ -30,7 +30,7 @@ public final class TaskErrors {
       return e;
     }
     String where = rows.failedRows() + rows.lane().failedSlotHint();
-    if (!settings.streaming() && settings.staged() == null && rows.partlyAcknowledged()) {
+    if (!settings.streaming() && !settings.isStaged() && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
     }
     if (e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {

@@ -33,6 +33,7 @@ import org.questdbsf.spark.report.FrameRows;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.RecordedColumns;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.plan.RowGuards;
 import org.questdbsf.spark.write.plan.SchemaCheck;
 import org.questdbsf.spark.write.plan.SenderSettings;
@@ -94,7 +95,7 @@ class DeadLetterFilesTest {
         OnMissingTable.FAIL,
         LaneSettings.Times.ALL,
         List.of(),
-        null,
+        Route.Held.EXACT,
         new RecordedColumns(ZoneOffset.UTC, null),
         new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")),
         null,

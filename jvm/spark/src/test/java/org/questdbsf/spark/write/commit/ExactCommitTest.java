@@ -338,6 +338,8 @@ class ExactCommitTest extends ExactFixture {
     assertTrue(reserved <= 128 << 20);
     memory.release(reserved);
     memory.needed("small", OptionalLong.of(1000));
+    assertEquals(32L << 20, memory.reserve("small", Long.MAX_VALUE)); // alone, it may have a burst
+    memory.release(32L << 20);
     assertEquals(
         List.of(32L << 20, 2L << 20),
         List.of(memory.reserve("new", Long.MAX_VALUE), memory.reserve("small", Long.MAX_VALUE)));

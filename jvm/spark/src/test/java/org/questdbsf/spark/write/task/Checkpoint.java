@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
-import org.questdbsf.spark.losses.CommitHistory;
 import org.questdbsf.spark.losses.LedgerFiles;
+import org.questdbsf.spark.write.history.CommitHistory;
 
 /** Does to a stream's checkpoint what Spark and the user would. */
 final class Checkpoint {

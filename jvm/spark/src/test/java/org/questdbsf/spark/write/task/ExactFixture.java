@@ -21,8 +21,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.losses.CommitHistory;
 import org.questdbsf.spark.store.SlotLogs;
+import org.questdbsf.spark.write.history.CommitHistory;
 import org.questdbsf.spark.write.pool.LanePools;
 
 /** A table without keys behind a {@link CommitRelay}, and the checkpoint of a stream to it. */

@@ -104,7 +104,7 @@ public final class OneTask {
         OnMissingTable.FAIL,
         LaneSettings.Times.ALL,
         checked.keys(),
-        checked.staged(),
+        checked.route(),
         new RecordedColumns(ZONE, null),
         letters,
         checked.enclosing(),

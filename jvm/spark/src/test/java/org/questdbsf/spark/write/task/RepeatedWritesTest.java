@@ -20,7 +20,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.spark.losses.CommitHistory;
+import org.questdbsf.spark.write.history.CommitHistory;
 import org.questdbsf.spark.write.task.CommitRelay.Fault;
 
 /** Exactly-once writes that a later run, or another process, makes again. */

@@ -1,4 +1,4 @@
-package org.questdbsf.staged.server;
+package org.questdbsf.server;
 
 import java.time.Instant;
 import java.time.ZoneOffset;

@@ -1,4 +1,4 @@
-package org.questdbsf.staged.server;
+package org.questdbsf.server;
 
 import java.util.List;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package org.questdbsf.staged.server;
+package org.questdbsf.server;
 
 import org.questdbsf.metadata.WalMetadata;
 import org.questdbsf.net.sql.SqlFailure;

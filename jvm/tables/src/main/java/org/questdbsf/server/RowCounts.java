@@ -1,7 +1,7 @@
-package org.questdbsf.staged.server;
+package org.questdbsf.server;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.staged.server.StagingSql.statement;
+import static org.questdbsf.server.StagingSql.statement;
 
 import java.time.Instant;
 import java.util.ArrayList;

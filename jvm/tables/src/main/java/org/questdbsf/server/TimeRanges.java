@@ -1,4 +1,4 @@
-package org.questdbsf.staged.server;
+package org.questdbsf.server;
 
 import static org.questdbsf.metadata.Sql.identifier;
 

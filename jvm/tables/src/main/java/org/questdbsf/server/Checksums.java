@@ -1,4 +1,4 @@
-package org.questdbsf.staged.server;
+package org.questdbsf.server;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
@@ -60,7 +60,7 @@ public record Checksums(
   }
 
   /** The SQL for a hash of one row, in a query that calls the table {@code s}. */
-  static String hash(TableDescription table) {
+  public static String hash(TableDescription table) {
     return hash(table, table.columns().keySet());
   }
 

@@ -1,10 +1,11 @@
-package org.questdbsf.spark.losses;
+package org.questdbsf.spark.write.history;
 
 import java.io.IOException;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.exact.Alerts;
+import org.questdbsf.spark.losses.LedgerFiles;
 
 /**
  * The alert files of writes whose outcome is unknown, in a stream's checkpoint. A hidden receipt

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.losses;
+package org.questdbsf.spark.write.history;
 
 import java.io.IOException;
 import java.util.Objects;
@@ -11,6 +11,8 @@ import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.qwp.frame.FrameHash;
+import org.questdbsf.spark.losses.LedgerFiles;
+import org.questdbsf.spark.losses.LedgerStorage;
 import org.slf4j.Logger;
 
 /**
