@@ -166,10 +166,14 @@ def test_no_write_erases_history(spark, server, table, catalog):
         append(23, table=table)
     with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*first partition"):
         spark.sql(f"UPDATE {catalog}.{table} SET v = v + 1")
-    append(31, table=table)  # a late row, after which a changed definition would show
-    assert spark.table(f"{catalog}.{table}_v").count() == 72
+    with pytest.raises(Exception, match=r"(?s)VIEW_HISTORY_LOST.*not after the newest row"):
+        append(71, table=table)
+    with pytest.raises(Exception, match=r"VIEW_HISTORY_LOST.*no checkpoint"):
+        spark.sql(f"UPDATE {catalog}.{table} SET v = 0 WHERE v = 70")
+    append(72, table=table)
+    assert spark.table(f"{catalog}.{table}_v").count() == 73
     append(23, "1 extra", table=table, allow="VIEW_HISTORY_LOST")
-    server.assert_count(table, 49)
+    server.assert_count(table, 50)
 
 
 def test_a_sender_rejects_only_the_row_with_a_new_column(server, table):

@@ -25,14 +25,21 @@ import org.questdbsf.qwp.Names;
  * them. A user who may not read the views can still write.
  *
  * <p>A late row makes QuestDB compute the view again from that row's time on, so it must be newer
- * than the history. Before 10.3, any change of the table's definition also makes QuestDB compute
- * the whole view again. That happens only at the next late row, or at any row if the table has
- * deduplication keys, which may be months later. So the history that is yet to come counts too.
+ * than the history. Before 10.3, QuestDB begins at its last checkpoint before that row instead, and
+ * erases the history from there on. No query shows the checkpoints. After any change of the table's
+ * definition, it even erases all history at the next late row, which may be months later. So on
+ * those releases no late row is safe, and the history that is yet to come counts too.
  *
  * @param endMicros the time of the last such row; the smallest long if there is none
+ * @param newestMicros the time up to which a late row can erase the history, on this release
  */
-public record LiveHistory(String view, long endMicros) implements Serializable {
-  public static final LiveHistory NONE = new LiveHistory("", Long.MIN_VALUE);
+public record LiveHistory(String view, long endMicros, long newestMicros) implements Serializable {
+  public static final LiveHistory NONE = new LiveHistory("", Long.MIN_VALUE, Long.MIN_VALUE);
+
+  private static final String MAY_ERASE =
+      "Before 10.3, QuestDB can erase those whenever it computes the view again, as for a late"
+          + " row.";
+  private static final String GIVE_UP = "To give up the view's history";
 
   /** The history that ends last among a table's views; empty if it has no valid live view. */
   public static Optional<LiveHistory> of(SqlOverHttp sql, Endpoint host, TableDescription table)
@@ -40,8 +47,7 @@ public record LiveHistory(String view, long endMicros) implements Serializable {
     List<LiveHistory> found = new ArrayList<>();
     try {
       for (Map.Entry<String, String> view : timestampsOfViews(sql, host, table).entrySet()) {
-        found.add(
-            new LiveHistory(view.getKey(), end(sql, host, table, view.getKey(), view.getValue())));
+        found.add(ofView(sql, host, table, view.getKey(), view.getValue()));
       }
     } catch (SqlFailure e) {
       if (!e.isPermanent() && !e.isDenied()) {
@@ -72,17 +78,20 @@ public record LiveHistory(String view, long endMicros) implements Serializable {
   }
 
   /** The view is read first, or the rows of a running backfill would pass for history. */
-  private static long end(
+  private static LiveHistory ofView(
       SqlOverHttp sql, Endpoint host, TableDescription table, String view, String time)
       throws SqlFailure, InterruptedException {
     Optional<Long> oldest = timeOfRow(sql, host, view, time, "LIMIT 1");
     Optional<Long> first =
         timeOfRow(sql, host, table.name(), table.designated().orElseThrow(), "LIMIT 1");
     if (oldest.isEmpty() || first.isEmpty() || oldest.get() >= first.get()) {
-      return Long.MIN_VALUE;
+      return toCome(view);
     }
     String last = "WHERE s.%s < '%s' LIMIT -1".formatted(identifier(time), instant(first.get()));
-    return timeOfRow(sql, host, view, time, last).orElse(Long.MIN_VALUE);
+    long end = timeOfRow(sql, host, view, time, last).orElse(oldest.get());
+    return TableCache.of(sql, host).release().mayEraseLiveHistory()
+        ? new LiveHistory(view, end, timeOfRow(sql, host, view, time, "LIMIT -1").orElse(end))
+        : new LiveHistory(view, end, end);
   }
 
   private static Optional<Long> timeOfRow(
@@ -100,7 +109,7 @@ public record LiveHistory(String view, long endMicros) implements Serializable {
   }
 
   /**
-   * The error for a change after which QuestDB may compute a whole view again; empty if no view has
+   * The error for a change after which QuestDB may compute a view again; empty if no view has
    * history, or is going to.
    *
    * @param expires whether the table loses its oldest rows afterwards
@@ -114,18 +123,30 @@ public record LiveHistory(String view, long endMicros) implements Serializable {
     }
     return of(sql, host, table)
         .filter(history -> expires || history.endMicros != Long.MIN_VALUE)
-        .map(history ->
-            Allowed.rejection(
-                VIEW_HISTORY_LOST,
-                ("cannot %s table '%s'. Live view '%s' %s rows that the table no longer has."
-                        + " Before 10.3, QuestDB erases those at a later write if the table's"
-                        + " definition has changed since the view was created.")
-                    .formatted(
-                        change,
-                        table.name(),
-                        history.view,
-                        history.endMicros == Long.MIN_VALUE ? "is going to have" : "has"),
-                "To give up the view's history"));
+        .map(history -> history.rejection(change, table.name()));
+  }
+
+  /** The error for a change of a table, beside this history or one that is yet to come. */
+  public SfException rejection(String change, String table) {
+    String has = endMicros == Long.MIN_VALUE ? "is going to have" : "has";
+    return Allowed.rejection(
+        VIEW_HISTORY_LOST,
+        "cannot %s table '%s'. Live view '%s' %s rows that the table no longer has. %s"
+            .formatted(change, table, view, has, MAY_ERASE),
+        GIVE_UP);
+  }
+
+  /** The history that a view is yet to get. */
+  public static LiveHistory toCome(String view) {
+    return new LiveHistory(view, Long.MIN_VALUE, Long.MIN_VALUE);
+  }
+
+  /**
+   * The bound for a stream, which takes late rows outside the history. Those of a running feed have
+   * a recent checkpoint before them, and a rejection would stop the stream at each restart.
+   */
+  public LiveHistory forStream() {
+    return new LiveHistory(view, endMicros, endMicros);
   }
 
   /** As {@link #objection}, for rows with these columns, which the server adds if they are new. */
@@ -142,15 +163,18 @@ public record LiveHistory(String view, long endMicros) implements Serializable {
             sql, host, table, table.ttl().isPresent(), "add column '%s' to".formatted(added.get()));
   }
 
-  /** The error for a row that is not newer than {@link #endMicros}. */
+  /** The error for a row that is not newer than {@link #newestMicros}. */
   public SfException lateRow(long micros) {
-    return Allowed.rejection(
-        VIEW_HISTORY_LOST,
-        ("time %s is in the history of live view '%s', which ends at %s. QuestDB would compute the"
-                + " view again from that row on, without the rows that its table no longer has."
-                + " Filter such rows.")
-            .formatted(instant(micros), view, instant(endMicros)),
-        "To give up the view's history");
+    String problem =
+        micros <= endMicros
+            ? ("time %s is in the history of live view '%s', which ends at %s. QuestDB would"
+                    + " compute the view again from that row on, without the rows that its table no"
+                    + " longer has. Filter such rows.")
+                .formatted(instant(micros), view, instant(endMicros))
+            : ("time %s is not after the newest row of live view '%s', at %s. The view has rows"
+                    + " that its table no longer has. %s")
+                .formatted(instant(micros), view, instant(newestMicros), MAY_ERASE);
+    return Allowed.rejection(VIEW_HISTORY_LOST, problem, GIVE_UP);
   }
 
   private static Instant instant(long micros) {

@@ -42,6 +42,7 @@ class PackagesTest {
       read                internals options query read.catalyst report
       store.driver        losses report
       write.encode        internals options write.plan
+      write.history       losses
       write.rowid         internals options query report write.plan
       write.start         deadletter internals options query report write.plan
       advice              write.encode write.plan
@@ -56,7 +57,7 @@ class PackagesTest {
       losses.repair       deadletter internals json losses options query read.catalyst report write.plan write.rowid
       monitor.watch       internals monitor.state report write.plan
       sql                 catalog.table internals options read report
-      monitor             checks.views deadletter error internals internals.ui losses monitor.state monitor.watch options query report staged write.plan write.start
+      monitor             checks.views deadletter error internals internals.ui losses monitor.state monitor.watch options query report staged write.history write.plan write.start
       parse               error json.frame options write.plan
       write.lane          deadletter.executor options report write.encode write.plan write.rowid
       driver              command monitor options report
@@ -68,7 +69,7 @@ class PackagesTest {
       deadletter.write    deadletter.executor error json report write.encode write.plan write.pool write.task
       json.write          json options write.encode write.plan write.rowid write.task
       write.gather        internals monitor options query report write.plan write.task
-      write.commit        deadletter error internals losses monitor monitor.executor monitor.watch options report write.gather write.lane write.plan write.pool write.task
+      write.commit        deadletter error internals monitor monitor.executor monitor.watch options report write.gather write.history write.lane write.plan write.pool write.task
       write               deadletter deadletter.executor deadletter.write error internals json json.write losses monitor monitor.executor monitor.state monitor.ui monitor.watch options overwrite query read report staged write.commit write.encode write.gather write.lane write.plan write.pool write.rowid write.start write.task
       advice.statement    error internals options read.catalyst write write.plan write.start
       checks              deadletter.write internals json monitor monitor.state monitor.watch options report write write.commit write.encode write.lane write.plan write.task

@@ -155,8 +155,12 @@ public final class ViewGuard {
       leave(name, views().liveOver(name), "it would stop without its base");
     } else if (words.matches("(?s)refresh .* full")) {
       leave(name, views().liveOver(name), "it would stop at a full refresh");
+    } else if (statement.beginsWith("create", "live", "view")) {
+      checkNewLiveView(name);
     } else if (!statement.isAlter()) {
-      return;
+      if (statement.outerNames().contains("insert") && !views().liveOn(name).isEmpty()) {
+        checkLiveHistory(db.require(name), /* expires= */ false, "insert rows by SQL into");
+      }
     } else if (clause.matches("rebase .*|set type bypass .*")) {
       leave(name, views().liveOver(name), "it would stop without the table's WAL");
     } else if (clause.startsWith("attach ") || (altersView && clause.startsWith("drop part"))) {
@@ -172,6 +176,19 @@ public final class ViewGuard {
     }
     if (statement.isAlter() && NEW_METADATA.matcher(clause).matches()) {
       checkDefinition(name);
+    }
+  }
+
+  private void checkNewLiveView(String name) throws SqlFailure, InterruptedException {
+    if (LiveHistory.isGivenUp(allowed) || db.find(name).isPresent()) {
+      return;
+    }
+    for (String base : StoredQuery.of(statement.after("as")).tables()) {
+      TableDescription table = db.find(base).orElse(null);
+      if (table != null && table.ttl().isPresent() && db.release().mayEraseLiveHistory()) {
+        throw LiveHistory.toCome(name)
+            .rejection("create a live view beside the TTL of", table.name());
+      }
     }
   }
 
@@ -322,7 +339,6 @@ public final class ViewGuard {
             && removed.size() < all.size()
             && removed.equals(all.subList(0, removed.size()));
     if (isRetention) {
-      // Nothing shows whether the definition has changed already, as by a SYMBOL that has grown.
       checkLiveHistory(table, /* expires= */ true, "remove the oldest partitions of");
     }
     boolean staysValid =

@@ -31,10 +31,6 @@ record Horizon(
     History history) {
   record History(Instant start, Instant end) {}
 
-  /** A live view has a result for each row. */
-  private static final BucketLength ONE_ROW =
-      new BucketLength(1, ChronoUnit.MICROS, ZoneOffset.UTC);
-
   static Horizon of(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Map<String, Retention> retentions)
       throws SqlFailure, InterruptedException {
@@ -60,7 +56,10 @@ record Horizon(
   private static Optional<History> history(
       SqlOverHttp sql, Endpoint host, MaterializedView view, Retention own, Retention base)
       throws SqlFailure, InterruptedException {
-    BucketLength length = view.isLive() ? ONE_ROW : BucketLength.of(view.sql()).orElse(null);
+    BucketLength length =
+        view.isLive() // it has a result for each row
+            ? new BucketLength(1, ChronoUnit.MICROS, ZoneOffset.UTC)
+            : BucketLength.of(view.sql()).orElse(null);
     // The view is read first, or the buckets of a running backfill would pass for history.
     Instant oldest = length == null ? null : own.oldest(sql, host).orElse(null);
     Instant first = oldest == null ? null : base.firstPartition(sql, host).orElse(null);

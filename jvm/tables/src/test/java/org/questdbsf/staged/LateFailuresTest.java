@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -127,6 +128,32 @@ class LateFailuresTest extends WithDays {
           server.awaitApplied(write.stagingName());
         });
     assertRefused("only a part of the rows is in table", () -> commitSix(write));
+  }
+
+  /** The statement has read its rows, and the table gets them only after the first counts. */
+  @Test
+  void aSlowCommitOfAnOverwriteIsAwaited() throws Exception {
+    create("");
+    DrivenWrite write = prepared(new Replaced.Times(THIRD));
+    AtomicReference<String> begun = new AtomicReference<>();
+    AtomicInteger polls = new AtomicInteger();
+    gateway.rule =
+        query -> {
+          if (query.startsWith(INSERT + " INTO \"" + table + "\"")) {
+            server.query("SELECT * FROM " + write.stagingName());
+            begun.set(query);
+            return new Answer(504, "");
+          }
+          if (begun.get() != null
+              && query.contains("pg_postmaster")
+              && polls.incrementAndGet() == 3) {
+            server.sql(begun.get());
+          }
+          return null;
+        };
+    commitSix(write);
+    assertTrue(polls.get() >= 3);
+    assertEquals(6L, value("SELECT count() FROM {} WHERE ts IN '2026-01-12'"));
   }
 
   /** A write that waits for the lock drops its claim, and creates it again under the same name. */

@@ -189,11 +189,12 @@ class LiveViewsTest extends WithDays {
     assertRejected(
         VIEW_HISTORY_LOST, "erase", () -> commit(prepared(hour), "2026-01-10T05:00", 1, "a", 1));
     for (String clause : List.of("ADD COLUMN w INT", "DROP COLUMN note", "SET TTL 90 DAYS")) {
-      assertRejected(
-          VIEW_HISTORY_LOST, "at a later write", () -> execute("ALTER TABLE {} " + clause));
+      assertRejected(VIEW_HISTORY_LOST, "cannot alter", () -> execute("ALTER TABLE {} " + clause));
     }
     assertRejected(VIEW_HISTORY_LOST, "first partition", () -> replaceThird("a"));
-    delete("ts = '2026-01-13T01:00'");
+    assertRejected(VIEW_HISTORY_LOST, "no checkpoint", () -> delete("ts = '2026-01-13T01:00'"));
+    assertRejected(VIEW_HISTORY_LOST, "by SQL", () -> execute("INSERT INTO {} (ts) VALUES (0)"));
+    commit(prepared(new Replaced.None()), "2026-01-15", 1, "a", 1); // no row of it is late
     sql("ALTER TABLE {} DEDUP ENABLE UPSERT KEYS(ts, k)"); // the overwrite becomes an upsert
     assertRejected(VIEW_HISTORY_LOST, "first partition", () -> replaceThird("a"));
     allow(VIEW_HISTORY_LOST);
@@ -209,6 +210,9 @@ class LiveViewsTest extends WithDays {
     for (String clause : List.of("ADD COLUMN w INT", "DEDUP ENABLE UPSERT KEYS(ts, k)")) {
       assertRejected(VIEW_HISTORY_LOST, "going to", () -> execute("ALTER TABLE {} " + clause));
     }
+    String second = "CREATE LIVE VIEW {}_w FLUSH EVERY 1s START FROM NOW AS SELECT ts FROM {}";
+    assertRejected(VIEW_HISTORY_LOST, "beside the TTL", () -> execute(second));
+    execute("INSERT INTO {} (ts) VALUES ('2026-01-12')");
     execute("ALTER TABLE {} SET TTL 0 DAYS");
     execute("ALTER TABLE {} ADD COLUMN w INT");
   }
@@ -245,6 +249,10 @@ class LiveViewsTest extends WithDays {
     assertEquals(Long.MIN_VALUE, history().endMicros());
     sql("ALTER TABLE {} DROP PARTITION LIST '2026-01-10', '2026-01-11'");
     assertEquals(value("SELECT '2026-01-11T23:00'::timestamp::long"), history().endMicros());
+    assertEquals(value("SELECT max(ts)::long FROM {}"), history().newestMicros());
+    assertEquals(history().endMicros(), history().forStream().newestMicros());
+    gateway.rewrite = body -> body.replaceAll("(?<=Information: QuestDB )[^,]+", "10.3.0");
+    assertEquals(history().endMicros(), history().newestMicros());
   }
 
   private LiveHistory history() throws Exception {

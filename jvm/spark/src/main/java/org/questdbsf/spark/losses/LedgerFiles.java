@@ -282,7 +282,7 @@ public final class LedgerFiles implements LedgerStorage {
    * @param createIfMissing whether a missing local file may be created. Remote files are always
    *     created anew
    */
-  void write(String name, String text, boolean createIfMissing) throws IOException {
+  public void write(String name, String text, boolean createIfMissing) throws IOException {
     Path file = new Path(folder, name);
     deleteChecksum(name);
     boolean overwritten = isLocal() && overwrite(local(name), text);
@@ -350,7 +350,7 @@ public final class LedgerFiles implements LedgerStorage {
   }
 
   /** The text of a small file; empty if it is missing. */
-  Optional<String> readText(String name) throws IOException {
+  public Optional<String> readText(String name) throws IOException {
     if (!exists(name)) {
       return Optional.empty();
     }

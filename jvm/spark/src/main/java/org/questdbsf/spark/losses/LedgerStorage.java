@@ -86,7 +86,7 @@ public interface LedgerStorage {
    * @param atMillis when Spark planned the batch, which a retry keeps
    */
   record BatchPlan(@Nullable Long offsetsChecksum, @Nullable Long atMillis) {
-    static final BatchPlan UNKNOWN = new BatchPlan(null, null);
+    public static final BatchPlan UNKNOWN = new BatchPlan(null, null);
   }
 
   /** The plan of a batch, as far as the checkpoint has it. */

@@ -147,6 +147,17 @@ record LiveViewRules(StagingSql db, MaterializedView view, Partitions base) {
     rejectHistoryIn(times, "erase them " + when, allowed);
   }
 
+  /** Rejects late rows on a release that may then erase any history; see {@link LiveHistory}. */
+  void requireNoHistoryBeside(Instant inserted, TimeRanges removed, Allowed allowed)
+      throws SqlFailure, InterruptedException {
+    if (db.release().mayEraseLiveHistory()
+        && db.counts().newest(db.require(view.name()), TimeRanges.of(inserted, null)).isPresent()) {
+      String effect =
+          "erase them, before 10.3, if it has no checkpoint between them and these rows";
+      rejectHistoryIn(TimeRanges.all().minus(removed), effect, allowed);
+    }
+  }
+
   /** Rejects a change of the first partition, whose windows may reach back to expired rows. */
   void requireNoHistoryBefore(Instant inserted, TimeRanges removed, Allowed allowed)
       throws SqlFailure, InterruptedException {

@@ -302,6 +302,7 @@ final class RefreshRules {
         TimeRanges kept = recomputed.minus(change.removed().wholeTimes());
         rules.requireNoHistoryIn(kept, "when it takes the earlier rows of this statement", allowed);
         rules.requireNoHistoryBefore(recomputed.start(), change.removed().wholeTimes(), allowed);
+        rules.requireNoHistoryBeside(recomputed.start(), change.removed().wholeTimes(), allowed);
       }
     } catch (SqlFailure | SfException e) {
       why = Optional.of(whyUnreadable(e)).filter(unused -> removesRows);

@@ -15,8 +15,8 @@ import org.questdbsf.spark.write.plan.LaneSettings;
 /**
  * The range of designated timestamps that a table accepts. QuestDB refuses a whole frame for one
  * time before 1970 or after 9999. It acknowledges and then discards rows older than the table's
- * TTL, and those of read-only partitions. A row in the history of a live view erases that history.
- * This class refuses all of them row by row.
+ * TTL, and those of read-only partitions. A late row can erase the history of a live view. This
+ * class refuses all of them row by row.
  */
 public final class DesignatedRange {
   private static final long NANOS_IN_MICRO = 1000;
@@ -93,7 +93,7 @@ public final class DesignatedRange {
               + ". QuestDB discards whole partitions, so it may still have rows of this age. An"
               + " overwrite that leaves them out removes them");
     }
-    if (micros <= history.endMicros()) {
+    if (micros <= history.newestMicros()) {
       throw history.lateRow(micros);
     }
   }

@@ -279,7 +279,8 @@ public final class StartCheck {
     }
     checkValues(reach);
     if (appends && live != null && !LiveHistory.isGivenUp(options.allowed())) {
-      target.protectLiveHistory(); // a write that replaces rows has its own rules
+      // A write that replaces rows has its own rules.
+      target.protectLiveHistory(/* isInStream= */ streaming || enclosing != null);
     }
     if (reach == Reach.CREATE && live != null && !staged) { // a staged write finds out by itself
       target.warnOfMissingRows();

@@ -160,11 +160,12 @@ final class TargetLookup {
   }
 
   /** After {@link #admit}: leaves the history of the table's live views out of {@link #times}. */
-  void protectLiveHistory() throws InterruptedException {
+  void protectLiveHistory(boolean isInStream) throws InterruptedException {
     String table = Names.fold(live().name());
     try {
       if (times != null && KnownViews.hasLiveView(sql(), server, table, lookupBegan)) {
-        times = times.after(LiveHistory.of(sql(), server, live()).orElse(LiveHistory.NONE));
+        LiveHistory history = LiveHistory.of(sql(), server, live()).orElse(LiveHistory.NONE);
+        times = times.after(isInStream ? history.forStream() : history);
       }
     } catch (SqlFailure e) {
       LOG.info("Cannot check the live views of table '{}': {}", table, e.describe());
