@@ -139,9 +139,9 @@ class LateFailuresTest extends WithDays {
     AtomicInteger polls = new AtomicInteger();
     gateway.rule =
         query -> {
-          if (query.startsWith(INSERT + " INTO \"" + table + "\"")) {
+          if (query.contains(INSERT + " INTO \"" + table + "\"")) {
             server.query("SELECT * FROM " + write.stagingName());
-            begun.set(query);
+            begun.set(query.substring(query.indexOf(INSERT), query.lastIndexOf("&count")));
             return new Answer(504, "");
           }
           if (begun.get() != null
@@ -153,7 +153,7 @@ class LateFailuresTest extends WithDays {
         };
     commitSix(write);
     assertTrue(polls.get() >= 3);
-    assertEquals(6L, value("SELECT count() FROM {} WHERE ts IN '2026-01-12'"));
+    assertEquals(6L, value("SELECT sum(v) FROM {} WHERE ts IN '2026-01-12'"));
   }
 
   /** A write that waits for the lock drops its claim, and creates it again under the same name. */
