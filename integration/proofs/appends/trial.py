@@ -66,9 +66,7 @@ class Trial(ExitStack):
 
     def copy_rows(self) -> None:
         """Another writer inserts rows that are identical to those of the append."""
-        self.setup.server.sql(
-            f"INSERT INTO {self.cell.name} SELECT * FROM {self._source.name}"
-        )
+        self.setup.server.sql(f"INSERT INTO {self.cell.name} SELECT * FROM {self._source.name}")
         self._expected.update(self._source.expected)
 
     def relay(self) -> LossyRelay:
