@@ -118,7 +118,7 @@ class HistoriesTest {
             +0 WRITE 0 a 1 -
             +4000 DROP_COLUMN a v
             +0 WRITE 0 a 3 -
-            +3000 DROP_COLUMN a v
+            +4800 DROP_COLUMN a v
             +2000 FEED a 5
             +0 WRITE 0 a 1 -
             """);

@@ -42,6 +42,8 @@ final class ModelSql {
     } else if (sql.startsWith("SHOW CREATE TABLE")) {
       named(sql, 0);
       return new SqlResult(List.of("ddl"), List.of("VARCHAR"), List.of(List.of("CREATE TABLE")));
+    } else if (sql.endsWith("WHERE table_type = 'L'")) {
+      return new SqlResult(List.of(), List.of(), List.of()); // the model has no live views
     }
     if (sql.contains("max(sequencerTxn)") && sql.split("wal_transactions", -1).length > 2) {
       throw new AssertionError("a server confuses the logs that are open together in " + sql);
