@@ -55,11 +55,12 @@ def temporary_tables(server):
     return [name for name in database.names(server, "questdb_sf_") if _TEMPORARY.fullmatch(name)]
 
 
-def restore(server, directory, age=timedelta(), markers=True):
+def restore(server, directory, age=timedelta(), markers=True, readers=False):
     """Creates the tables, and changes the times in the checkpoint of this copy.
 
     :param age: how long ago it all happened; the server's log has the present time nevertheless
     :param markers: whether the marker tables get their rows
+    :param readers: whether the server still shows the driver's last read of a staging table
     """
 
     def now():
@@ -73,6 +74,10 @@ def restore(server, directory, age=timedelta(), markers=True):
         words = detail.split(" ")
         words[_TABLE_ID] = ids.get(int(words[_TABLE_ID], 36), words[_TABLE_ID])
         if words[0] == "staged":
+            if readers:
+                (staging,) = (name for name in tables if name.startswith("questdb_sf_append_"))
+                server.await_applied(staging)
+                server.sql(f"SELECT * FROM {staging}")
             words[_INSERT_TIME] = str(now())
         database.insert(server, table, [[stream, batch, attempt, target, " ".join(words), now()]])
 

@@ -50,7 +50,7 @@ def stop_at_alert(spark, server, kind, directory):
 def test_a_killed_stream_stores_each_row_once(spark, server, restore, state):
     """The first three had stored micro-batch 1, the next one in one of two tables, and the others not."""
     kind = state.partition("-")[0]
-    resume(spark, server, kind, restore(state), batches=2)
+    resume(spark, server, kind, restore(state, readers=True), batches=2)
     assert_batches(server, kind, 0, 1, 2)
 
 
@@ -74,11 +74,8 @@ def test_a_used_version_is_skipped_by_its_marker(spark, server, restore, markers
 
 
 def test_an_insert_without_its_last_marker_is_not_repeated(spark, server, restore):
-    """The server no longer knows that it has run the statement, so the user decides."""
-    directory = restore("staged-inserted")
-    alert = stop_at_alert(spark, server, "staged", directory)
-    alert.rename(alert.with_suffix(".skip"))
-    resume(spark, server, "staged", directory, batches=2)
+    """The server no longer knows that it has run the statement, but its transaction shows that."""
+    resume(spark, server, "staged", restore("staged-inserted"), batches=2)
     assert_batches(server, "staged", 0, 1, 2)
 
 
