@@ -440,7 +440,8 @@ class VisibilityTest extends WithTestServer {
     assertEquals(3, gateway.statements.size(), "the lookup, a probe and the query");
     gateway.statements.clear();
     run("INSERT INTO {} VALUES (1, 1)");
-    assertTrue(gateway.statements.get(1).contains("INSERT"), gateway.statements::toString);
+    assertEquals(5, gateway.statements.size(), "the views, a probe, the INSERT and its wait");
+    assertTrue(gateway.statements.get(2).contains("INSERT"), gateway.statements::toString);
   }
 
   @ParameterizedTest
