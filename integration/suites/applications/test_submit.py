@@ -95,6 +95,7 @@ def test_a_job_runs_from_an_archive_and_shows_no_secret(server, table, tmp_path,
         "spark.eventLog.enabled": "true",
         "spark.eventLog.compress": "false",
         "spark.eventLog.dir": events,
+        "spark.scheduler.listenerbus.logSlowEvent.threshold": "0s",  # as on a busy driver
         "spark.sql.ui.explainMode": "extended",
         "spark.sql.catalog.submitted": CATALOG,
         "spark.sql.catalog.submitted.addr": server.addr,

@@ -71,6 +71,7 @@ public final class SfPlugin implements SparkPlugin {
     @Override
     public Map<String, String> init(SparkContext context, PluginContext plugin) {
       Redaction.extend(SparkEnv.get().conf()); // before the event log records the settings
+      Redaction.ofSlowEvents(SparkEnv.get().conf());
       Hook.DISPLAY.run(() -> register(plugin.metricRegistry(), QueryRegistry.shared()::value));
       return Map.of();
     }

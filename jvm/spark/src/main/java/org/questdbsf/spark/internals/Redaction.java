@@ -29,6 +29,7 @@ public final class Redaction {
 
   private static final String OF_SETTINGS = "spark.redaction.regex";
   private static final String OF_OPTIONS = "spark.sql.redaction.options.regex";
+  private static final String LOGS_SLOW_EVENTS = "spark.scheduler.listenerbus.logSlowEvent";
 
   /** Wider than Apache Spark's default, because a vendor's may be wider too. */
   private static final String WIDE_DEFAULT = "(?i)secret|passw|token|key|credential|auth|\\.sas\\b";
@@ -44,6 +45,14 @@ public final class Redaction {
                 .attempt(() -> ConfigEntry.findEntry(OF_SETTINGS).defaultValueString())
                 .orElse(WIDE_DEFAULT);
     application.set(OF_SETTINGS, extended(pattern));
+  }
+
+  /**
+   * Spark logs an event that a listener is slow to take, and masks none of a job's settings there.
+   * It reads this setting once, at the first event.
+   */
+  public static void ofSlowEvents(SparkConf application) {
+    application.setIfMissing(LOGS_SLOW_EVENTS, "false");
   }
 
   /** Hides the secrets among these options in the active session's plans and in its SET. */
