@@ -11,7 +11,7 @@ from tests.harness.database import QuestDb
 from tests.harness.spark import Feed, finish
 
 LARGE = 1_000_000
-"""The fewest rows for which a default append uses a staging table."""
+"""The fewest rows for which a default append uses several groups."""
 
 
 def create_tables(server: QuestDb, table: str) -> None:
@@ -39,9 +39,9 @@ def writes(
     def save(value: int, **more: str) -> None:
         spark.sql(row(value)).write.format("questdb-sf").mode("append").save(**target | more)
 
-    def large() -> None:
+    def large(suffix: str, **more: str) -> None:
         frame = spark.range(0, LARGE, 1, 1).selectExpr("timestamp_micros(id) ts")
-        frame.write.format("questdb-sf").mode("append").save(**target | {"table": f"{table}_large"})
+        frame.write.format("questdb-sf").mode("append").save(**target | more | {"table": table + suffix})
 
     def stream() -> None:
         feed = Feed(work / catalog, "v LONG")
@@ -56,7 +56,8 @@ def writes(
     return {
         "append": lambda: save(3),
         "atomic append": lambda: save(4, atomic="on"),
-        "staged append": large,
+        "large append": lambda: large("_large"),
+        "staged append": lambda: large("_staged", max_connections="5"),
         "append to a new table": lambda: save(1, table=f"{table}_new"),
         "append to a new table with keys": lambda: save(1, table=f"{table}_up", dedup_keys="v"),
         "stream": stream,

@@ -20,6 +20,9 @@ from questdb_sf._trial.spark import end_writes as end_writes  # noqa: PLC0414
 from tests.harness.class_archives import SHARED_SPARK_JVM
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
+WITHOUT_GROUPS = "spark.questdb.disabledHooks", "groups"
+"""The setting of a session whose large appends are staged."""
+
 LOG_FORMAT = """
 rootLogger.level = warn
 rootLogger.appenderRef.file.ref = file

@@ -9,8 +9,8 @@ BATCH_WAYS = ("save", "insert", "saveAsTable", "writeTo")
 STREAM_WAYS = ("stream", "toTable", "foreachBatch")
 SENDER = "Sender"
 
-HELD, STAGED, DIRECT = PATHS = ("held", "staged", "direct")
-"""The first two have default options, and the size of their rows decides. The last has ``atomic=off``, or keys."""
+HELD, GROUPED, STAGED, DIRECT = PATHS = ("held", "grouped", "staged", "direct")
+"""The size of the rows decides between the first two. The third may use no groups. The last has ``atomic=off``, or keys."""
 
 NONE, EARLY_RETRY, RETRY = "none", "early_retry", "retry"
 LOST_CONNECTION = "lost_connection"
@@ -58,7 +58,7 @@ _SPARK_WAYS = (*BATCH_WAYS, *STREAM_WAYS)
 
 
 def _exact(*faults: str) -> tuple[Cell, ...]:
-    return tuple(Cell(*one) for one in product(faults, _SPARK_WAYS, (HELD, STAGED)))
+    return tuple(Cell(*one) for one in product(faults, _SPARK_WAYS, (HELD, GROUPED, STAGED)))
 
 
 _LOCAL = (

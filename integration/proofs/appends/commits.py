@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import re
 import socket
 import threading
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import BinaryIO
 
+from integration.proofs.appends.cells import GROUPED, HELD, STAGED
 from tests.harness.database import QuestDb
 from tests.harness.relay import Relay, hang_up, in_background
 from tests.harness.waiting import PATIENCE_SECONDS
 
-_HELD_COMMIT, _STAGED_COMMIT = b"questdb_sf_commits", b"INSERT+ATOMIC"
-_NAME_WITHIN_BYTES = 64
+_SIGNS = {
+    HELD: re.compile(b"questdb_sf_commits"),
+    GROUPED: re.compile(b"questdb_sf_commits.*groups", re.DOTALL),
+    STAGED: re.compile(rb"INSERT\+ATOMIC"),
+}
+_NAME_WITHIN_BYTES = 128
 
 
 @dataclass
@@ -28,12 +34,12 @@ class _Connection:
 class CommitRelay(Relay):
     """After :meth:`catch`, it withholds the next commit. The caller decides what each side gets.
 
-    :param staged: whether that is the INSERT from a staging table, or else the last message of a held commit
+    :param path: decides whether that is the last message of a held commit, that of a group, or an INSERT
     """
 
-    def __init__(self, server: QuestDb, staged: bool) -> None:
+    def __init__(self, server: QuestDb, path: str) -> None:
         super().__init__(server)
-        self._sign = _STAGED_COMMIT if staged else _HELD_COMMIT
+        self._sign, self._is_sql = _SIGNS[path], path == STAGED
         self._wanted = threading.Semaphore(0)
         self._caught: _Connection | None = None
 
@@ -76,8 +82,8 @@ class CommitRelay(Relay):
             is_websocket = False
             while True:
                 raw, text = _frame(source) if is_websocket else _head(source)
-                is_candidate = is_websocket == (self._sign == _HELD_COMMIT)
-                if is_candidate and self._sign in text and self._wanted.acquire(blocking=False):
+                is_candidate = is_websocket != self._is_sql
+                if is_candidate and self._sign.search(text) and self._wanted.acquire(blocking=False):
                     connection.commit, self._caught = raw, connection
                     return
                 connection.server.sendall(raw)

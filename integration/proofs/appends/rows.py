@@ -11,6 +11,7 @@ from typing import Any
 import pyarrow
 import pyarrow.parquet
 
+from integration.proofs.appends.cells import GROUPED, HELD, STAGED
 from tests.harness.database import QuestDb
 
 WIDE = range(20, 1620)
@@ -111,12 +112,14 @@ def load(spark: Any, server: QuestDb, source: Rows) -> None:
     server.await_applied(source.name)
 
 
-def was_staged(server: QuestDb, table: str, is_stream: bool) -> bool:
-    """A stream marks its staged micro-batches. A batch write leaves a marker only if it is held."""
+def path_taken(server: QuestDb, table: str) -> str:
+    """A stream marks its staged micro-batches. A batch write leaves no marker if it is staged."""
     markers = "questdb_sf_commits"
     server.await_applied(markers)
-    details = server.sql(f"SELECT detail FROM {markers} WHERE table_name = '{table}'")
-    return any(one.startswith("staged ") for (one,) in details) if is_stream else not details
+    found = server.sql(f"SELECT stream, detail FROM {markers} WHERE table_name = '{table}'")
+    if not found or any(detail.startswith("staged ") for _, detail in found):
+        return STAGED
+    return GROUPED if any(stream == "groups" for stream, _ in found) else HELD
 
 
 def stored(server: QuestDb, table: str) -> Counter[tuple[Any, ...]]:

@@ -15,7 +15,6 @@ from integration.proofs.appends.cells import (
     CANCEL_IN_OUTAGE,
     DIRECT,
     SENDER,
-    STAGED,
     Cell,
 )
 from integration.proofs.appends.commits import CommitRelay
@@ -74,7 +73,7 @@ class Trial(ExitStack):
         return self._through(LossyRelay(self.setup.server))
 
     def commit_relay(self) -> CommitRelay:
-        return self._through(CommitRelay(self.setup.server, self.cell.path == STAGED))
+        return self._through(CommitRelay(self.setup.server, self.cell.path))
 
     def _through(self, relay: R) -> R:
         self.enter_context(relay).open()
@@ -125,8 +124,7 @@ class Trial(ExitStack):
         server, cell = self.setup.server, self.cell
         self.difference = judge.difference(self._expected, rows.stored(server, cell.name))
         if cell.path != DIRECT:
-            was_staged = rows.was_staged(server, cell.name, cell.way not in BATCH_WAYS)
-            if was_staged != (cell.path == STAGED) and not self.failures:
+            if rows.path_taken(server, cell.name) != cell.path and not self.failures:
                 self.failures.append(f"the write was not {cell.path}")
         # No wide row reached the server before that outage, so only the second run may store them.
         elif cell.fault == CANCEL_IN_OUTAGE and self.wide_rows() > len(rows.WIDE):

@@ -6,13 +6,13 @@ from concurrent.futures import Future
 from pathlib import Path
 from typing import Any
 
-from integration.proofs.appends.cells import BATCH_WAYS, SENDER, Cell
+from integration.proofs.appends.cells import BATCH_WAYS, SENDER, STAGED, Cell
 from integration.proofs.appends.rows import Rows
 from integration.proofs.runner import NEW_YORK
 from questdb_sf.sender import Sender
 from questdb_sf.spark import counters
 from tests.harness.relay import in_background
-from tests.harness.spark import finish, sink_metrics
+from tests.harness.spark import WITHOUT_GROUPS, finish, sink_metrics
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
 COUNTER = "possible_duplicates"
@@ -50,6 +50,8 @@ class Append:
         self._spark, self._context = new_session(spark, addr), spark.sparkContext
         for key, value in cell.options.items():
             self._spark.conf.set(f"spark.sql.catalog.questdb.{key}", value)
+        if cell.path == STAGED:
+            self._spark.conf.set(*WITHOUT_GROUPS)
         self._options = {"addr": addr, "timestamp": "ts", **cell.options}
         self._way, self._rows, self._condition = cell.way, rows, condition
         self._addr, self._table, self._checkpoint = addr, table, work / table

@@ -170,6 +170,10 @@ class _Commands:
         tasks: int,
         **trigger: bool,
     ) -> None:
+        """Options that begin with ``spark.`` are settings of this stream's session."""
+        settings = {key: options.pop(key) for key in list(options) if key.startswith("spark.")}
+        for key, value in settings.items():
+            self._spark.conf.set(key, value)
         frame = self._spark.readStream.schema(schema).option("maxFilesPerTrigger", 1).json(source)
         frame = frame.repartition(tasks, "id") if tasks else frame
         if foreach:
@@ -177,6 +181,8 @@ class _Commands:
             self._queries[name] = writer.option("checkpointLocation", checkpoint).start()
         else:
             self._queries[name] = write_stream(frame, Path(checkpoint), options, **trigger)
+        for key in settings:
+            self._spark.conf.unset(key)
 
     def stop(self, name: str) -> None:
         self._query(name).stop()

@@ -1,6 +1,6 @@
 """Kills an executor, the server and the driver under streams with default options into tables without keys.
 
-One application with two executors runs all streams: the sink and ``foreachBatch``, with held and with staged
+One application with two executors runs all streams: the sink and ``foreachBatch``, with held, grouped and staged
 micro-batches. Another writer adds copies of each micro-batch's rows. The server and the driver are killed while every
 stream waits for its commit, which the server has either stored or not yet received. The server is also killed in the
 middle of the work. Each table must equal its input and the copies.
@@ -20,7 +20,9 @@ from pathlib import Path
 
 from integration.proofs import workload
 from integration.proofs.appends import judge
+from integration.proofs.appends.cells import GROUPED, HELD, STAGED
 from integration.proofs.appends.commits import CommitRelay
+from integration.proofs.appends.rows import path_taken
 from integration.proofs.kills import copies
 from integration.proofs.kills.application import Application
 from integration.proofs.kills.stream import Stream
@@ -28,12 +30,12 @@ from integration.proofs.runner import NEW_YORK, Run
 from tests.harness.remote import CallFailed
 from tests.harness.reports import say, short
 from tests.harness.server import ServerProcess
-from tests.harness.spark import files_logged, shared_settings
+from tests.harness.spark import WITHOUT_GROUPS, files_logged, shared_settings
 from tests.harness.waiting import eventually
 
-_HELD_ROWS, _STAGED_ROWS = 100, 4000
+_HELD_ROWS, _LARGE_ROWS = 100, 4000
 _SETTINGS = {
-    # Half of this is held, so each of two tasks stages more than 64 KiB.
+    # Half of this is held, so each of two tasks keeps at most 64 KiB in memory.
     "spark.driver.maxResultSize": "256k",
     "spark.sql.artifact.isolation.enabled": "false",
     "spark.locality.wait": "0",
@@ -44,24 +46,25 @@ class _ExactStream(Stream):
     """``is_stored`` says whether the server gets a caught commit before the kill."""
 
     def __init__(
-        self, work: Path, server: ServerProcess, foreach: bool, is_staged: bool, is_stored: bool
+        self, work: Path, server: ServerProcess, foreach: bool, path: str, is_stored: bool
     ) -> None:
         words = (
             "foreach" if foreach else "sink",
-            "staged" if is_staged else "held",
+            path,
             "stored" if is_stored else "delayed",
         )
         super().__init__(work / "_".join(words), server, "ack", foreach)
-        self.is_staged, self.is_stored = is_staged, is_stored
-        self.relay = CommitRelay(server, is_staged)
+        self.path, self.is_stored = path, is_stored
+        self.relay = CommitRelay(server, path)
         self.expected: Counter[int] = Counter()
-        self._size = _STAGED_ROWS if is_staged else _HELD_ROWS
+        self._size = _HELD_ROWS if path == HELD else _LARGE_ROWS
         server.sql(
             f"CREATE TABLE {self.table} ({workload.DEFINITIONS}) TIMESTAMP(ts) PARTITION BY DAY WAL"
         )
 
     def options(self, mode: str | None = None) -> dict[str, str]:
-        return {"addr": self.relay.addr, "table": self.table, "timestamp": "ts"}
+        settings = dict([WITHOUT_GROUPS]) if self.path == STAGED else {}
+        return {"addr": self.relay.addr, "table": self.table, "timestamp": "ts", **settings}
 
     def ids(self, file: int) -> range:
         return range(file * self._size, (file + 1) * self._size)
@@ -80,11 +83,6 @@ class _ExactStream(Stream):
         stored = self.server.sql(f"SELECT {', '.join(workload.COLUMNS)} FROM {self.table}")
         due = {tuple(workload.row(n).values()): copies for n, copies in self.expected.items()}
         return judge.difference(Counter(due), Counter(map(tuple, stored)))
-
-    def has_staged(self) -> bool:
-        self.server.await_applied("questdb_sf_commits")
-        own = f"table_name = '{self.table}' AND detail LIKE 'staged %'"
-        return bool(self.server.sql(f"SELECT 1 FROM questdb_sf_commits WHERE {own}"))
 
 
 def run(proof: Run) -> None:
@@ -106,7 +104,7 @@ class _Kills:
         self._verdict, self._server = proof.verdict, proof.server()
         self._streams = [
             _ExactStream(proof.work, self._server, *choices)
-            for choices in product((False, True), repeat=3)
+            for choices in product((False, True), (HELD, GROUPED, STAGED), (False, True))
         ]
         for stream in self._streams:
             proof.enter_context(stream.relay).open()
@@ -165,8 +163,8 @@ class _Kills:
                     "unexpected_duplicates": found.duplicates,
                 }
             )
-            if stream.has_staged() != stream.is_staged:
-                self._verdict.fail(f"{stream.name} has taken the other path")
+            if path_taken(self._server, stream.table) != stream.path:
+                self._verdict.fail(f"{stream.name} has taken another path")
         for warning in self._application.warnings():
             say(f"a false alarm: [{warning['code']}] {warning['message']}")
             self._verdict.add({"false_alarms": 1})

@@ -48,6 +48,7 @@ def test_an_external_user_writes_only_with_owned_by(spark, server, table, tmp_pa
     assert gateway.upgrades_with_owner == {True}
     assert [one for one in gateway.requests if gateway.status(one)] == []
     server.assert_count(f"{table}_large", LARGE)
+    server.assert_count(f"{table}_staged", LARGE)
     for name, values in ((table, [2, 3, 4, 5]), (f"{table}_keys", [6])):
         server.settle(name)
         assert server.sql(f"SELECT v FROM {name}") == [[value] for value in values]

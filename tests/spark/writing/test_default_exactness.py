@@ -118,6 +118,7 @@ def test_a_generated_checkpoint_is_rejected(spark, server, table, options, setti
     assert stored(server, table) == {(1, 1): 1}
 
 
+@pytest.mark.oldest_spark
 def test_a_large_append_is_all_or_nothing(spark, server, table, options):
     rows = 1_100_000
     frame = spark.range(0, rows, 1, 1).selectExpr("timestamp_micros(id) ts", "id v")
@@ -127,6 +128,7 @@ def test_a_large_append_is_all_or_nothing(spark, server, table, options):
     append(frame, **options)
     server.assert_count(table, rows)
     assert server.sql("SELECT table_name FROM tables() WHERE table_name LIKE '%_append_%'") == []
+    assert server.sql(f"SELECT count() FROM wal_transactions('{table}')") == [[2]]
 
 
 @pytest.mark.parametrize("keys", ["", "DEDUP UPSERT KEYS(ts)"])

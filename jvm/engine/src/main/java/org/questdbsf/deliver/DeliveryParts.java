@@ -56,6 +56,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   SegmentRing filledRing; // null if not set
   private SegmentBudget budget;
   private SegmentKeeper keeper;
+  private Path scratchFolder; // null for the heap
   private String name;
   private SlotTarget target;
   private SlotOrder order;
@@ -100,6 +101,12 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
    */
   public B budget(SegmentBudget budget) {
     this.budget = Objects.requireNonNull(budget, "budget");
+    return self();
+  }
+
+  /** Makes a sender without a slot keep its frames in a temporary file in this folder. */
+  public B scratchFolder(Path folder) {
+    this.scratchFolder = Objects.requireNonNull(folder, "folder");
     return self();
   }
 
@@ -200,7 +207,9 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private SegmentRing memoryRing() {
     return filledRing != null
         ? filledRing
-        : SegmentRing.memory(config.ringSettings(), share(), keeper());
+        : scratchFolder != null
+            ? SegmentRing.scratch(scratchFolder, config.ringSettings(), share(), keeper())
+            : SegmentRing.memory(config.ringSettings(), share(), keeper());
   }
 
   /** A frame cannot hold {@code record_types=off}, so its letter's reason tells the replay. */

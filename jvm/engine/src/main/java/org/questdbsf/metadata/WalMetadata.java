@@ -420,6 +420,14 @@ public final class WalMetadata {
     return new Recent((Long) row.get(0), (Long) row.get(1));
   }
 
+  /** The last transaction that has changed a table's schema or name; 0 if none has. */
+  public static long lastChange(SqlOverHttp sql, Endpoint host, String table, long id)
+      throws SqlFailure, InterruptedException {
+    String query = "SELECT coalesce(max(sequencerTxn), 0L) FROM %s WHERE walId < 0";
+    return (Long)
+        sql.lookUp(host, query.formatted(transactions(table, id)), false).rows().get(0).get(0);
+  }
+
   /** Whether a write has followed a schema change or a rename, both in the last milliseconds. */
   public static boolean hasWriteAfterChange(
       SqlOverHttp sql, Endpoint host, String table, long id, long millis)

@@ -21,6 +21,17 @@ public record ConnectionBudget(int maxConnections, int executors) implements Ser
     return Math.max(1, shareOf(maxConnections - FOR_COMMIT) - 1);
   }
 
+  /**
+   * The WebSockets that the driver may keep open for the groups of its appends. An eighth of the
+   * budget is left to the application's other writes.
+   *
+   * @param writers how many tasks of a write may run at once
+   */
+  public int forGroups(int writers) {
+    int ofExecutors = executors + Math.min(writers, executors * webSockets());
+    return Math.max(0, maxConnections - maxConnections / 8 - ofExecutors - FOR_COMMIT - 1);
+  }
+
   /** Whether the budget is too small for all executors to be connected at once. */
   public boolean isScarce() {
     return shareOf(maxConnections) < 2;

@@ -22,15 +22,28 @@ public final class Transaction {
    */
   public record Commit(int number, Endpoint host, boolean answered) {}
 
+  /** How far a connection has come. */
+  public enum Stage {
+    /** It asks what to send. */
+    CONNECTED,
+    /** The server has taken its frames, and it asks whether to commit them. */
+    SENT,
+    /** As {@link #SENT}, after a {@link Verdict#PING}. */
+    PINGED
+  }
+
   /**
    * A connection that is ready for the transaction.
    *
    * @param number counts the turns from 1
    * @param last null if no earlier connection can have committed
    * @param refusals how often a server has rejected one of the producer's own messages
-   * @param hasSent whether the connection has sent its frames, and asks whether to commit them
    */
-  public record Turn(int number, Endpoint host, Commit last, int refusals, boolean hasSent) {}
+  public record Turn(int number, Endpoint host, Commit last, int refusals, Stage stage) {
+    public boolean hasSent() {
+      return stage != Stage.CONNECTED;
+    }
+  }
 
   /**
    * What a connection sends.
@@ -44,6 +57,13 @@ public final class Transaction {
       Set<String> leftOut, List<byte[]> opening, byte[] closing, boolean asksAgain) {
     /** For a second turn: the connection commits. */
     public static final Verdict COMMIT = new Verdict(Set.of(), List.of(), new byte[0]);
+
+    /**
+     * For a second turn: the connection offers another once the server has answered a PING. A
+     * commit at that turn leaves at once, so the producer must have checked the tables itself.
+     */
+    public static final Verdict PING =
+        new Verdict(Set.of(), List.of(), new byte[0], /* asksAgain= */ true);
 
     /** For a second turn: the connection ends, and the server rolls its frames back. */
     public static final Verdict ROLL_BACK = new Verdict(Set.of(), List.of(), null);
@@ -112,8 +132,8 @@ public final class Transaction {
   }
 
   /** For the loop: begins a turn of a connection. */
-  public synchronized void offer(Endpoint host, boolean hasSent) {
-    open = new Turn(++turns, host, commit, refusals, hasSent);
+  public synchronized void offer(Endpoint host, Stage stage) {
+    open = new Turn(++turns, host, commit, refusals, stage);
     verdict = null;
   }
 

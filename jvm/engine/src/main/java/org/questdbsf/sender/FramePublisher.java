@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.questdbsf.admission.TableSpec;
@@ -367,11 +368,12 @@ final class FramePublisher {
    * Publishes frames of {@link #encodeApart}, each as one frame, or else one frame without rows.
    * They begin an empty dictionary, and so a new connection.
    */
-  void publishTogether(List<StoredFrame> frames) throws InterruptedException {
+  void publishTogether(Map<String, Long> oldestByTable, List<StoredFrame> frames)
+      throws InterruptedException {
     retireSymbols();
-    for (StoredFrame frame : frames) { // so that one lookup covers all tables
-      outbox.expect(frame.table(), outbox.nextFsn() + frames.size() - 1, frame.oldestMicros());
-    }
+    long last = outbox.nextFsn() + frames.size() - 1;
+    // First, so that one lookup covers all tables.
+    oldestByTable.forEach((table, oldest) -> outbox.expect(table, last, oldest));
     for (StoredFrame frame : frames) {
       FrameCopy copy = new FrameCopy(frame, symbols.current(), frame.table(), null);
       appendEncoded(

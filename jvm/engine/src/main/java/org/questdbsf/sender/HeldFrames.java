@@ -1,6 +1,8 @@
 package org.questdbsf.sender;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -10,8 +12,8 @@ import org.questdbsf.replay.Transaction;
 
 /**
  * Lets rows be encoded by one {@link Sender} and sent by another, in another process. A <i>held
- * frame</i> carries all its symbols, so it depends on no other frame. The senders must keep their
- * frames in memory. Producer's thread only.
+ * frame</i> carries all its symbols, so it depends on no other frame. The senders must have no
+ * slot. Producer's thread only.
  */
 public final class HeldFrames {
   private final Delivery delivery;
@@ -42,9 +44,21 @@ public final class HeldFrames {
    * frames must be acknowledged. Without frames, the transaction only finds a server for its turn.
    */
   public Transaction begin(List<StoredFrame> frames) throws InterruptedException {
+    Map<String, Long> oldest = new LinkedHashMap<>();
+    frames.forEach(frame -> oldest.merge(frame.table(), frame.oldestMicros(), Math::min));
+    return begin(oldest, frames);
+  }
+
+  /**
+   * As {@link #begin(List)}, but reads each element once, so the list may load its frames.
+   *
+   * @param oldestByTable the earliest timestamp of each table, in microseconds
+   */
+  public Transaction begin(Map<String, Long> oldestByTable, List<StoredFrame> frames)
+      throws InterruptedException {
     Transaction transaction = delivery.beginTransaction(Math.max(1, frames.size()));
     try {
-      publisher.publishTogether(frames);
+      publisher.publishTogether(oldestByTable, frames);
     } finally {
       delivery.checkError();
     }

@@ -32,6 +32,9 @@ final class HeldCommits {
   private static final int FAULTS_PER_BATCH = 3;
   private static final long LIMIT_NANOS = 300 * Scheduler.SECOND;
 
+  /** Longer than the senders' {@code ack_timeout_millis}. */
+  private static final long KEPT_OPEN_NANOS = 20 * Scheduler.SECOND;
+
   enum Fault {
     /** What is on its way is lost: a frame, the commit, or its answer. */
     CUT,
@@ -241,11 +244,25 @@ final class HeldCommits {
       } else if (turn != null && turn.number() > turnsTaken) {
         turnsTaken = turn.number();
         mayStrike(random.nextInt(4) == 0, 16 * world.latency);
-        decide(turn);
+        switch (turn.stage()) {
+          case CONNECTED -> decide(turn);
+          case SENT -> world.time.after(KEPT_OPEN_NANOS, later(turn, Transaction.Verdict.PING));
+          case PINGED -> afterSql(later(turn, Transaction.Verdict.COMMIT));
+        }
       } else if (commit != null && commit.number() > commitsSeen) {
         commitsSeen = commit.number();
         mayStrike(random.nextInt(4) > 0, 2 * world.latency);
       }
+    }
+
+    private Runnable later(Transaction.Turn turn, Transaction.Verdict verdict) {
+      Transaction asked = transaction;
+      return () -> {
+        if (asked == transaction && turn.equals(asked.turn())) {
+          note("kept open");
+          asked.answer(turn, verdict);
+        }
+      };
     }
 
     /** The producer's rule. Time passes between its statements, in which a commit may arrive. */
@@ -304,7 +321,10 @@ final class HeldCommits {
       byte[] begun = message(Marker.BEGUN);
       MessageHeader.defer(begun, 0);
       return new Transaction.Verdict(
-          stored, List.of(message(Marker.INTENT), begun), message(Marker.COMMITTED));
+          stored,
+          List.of(message(Marker.INTENT), begun),
+          message(Marker.COMMITTED),
+          /* asksAgain= */ batchesLeft == 0 && frames.size() == 1);
     }
 
     private byte[] message(Marker marker) {

@@ -25,7 +25,7 @@ class HeldCommitsTest {
       assertTrue(played.world.states.contains(State.AWAITING_VERDICT));
       reached.addAll(played.reached);
     }
-    Set<String> expected = new TreeSet<>();
+    Set<String> expected = new TreeSet<>(Set.of("kept open"));
     Stream.of(HeldCommits.Fault.values()).forEach(fault -> expected.add(fault.name()));
     for (String found : List.of("stored", "begun", "not stored")) {
       expected.addAll(List.of(found + " at once", found + " after a fence"));

@@ -15,7 +15,7 @@ public interface Alerts {
   Choice choice(String name);
 
   /** Writes the alert, and returns the error that stops the stream. */
-  SfException raise(String name, String problem);
+  SfException raise(String name, String problem, boolean offersSkip);
 
   /** Forgets an alert whose write has ended. */
   void clear(String name);

@@ -21,6 +21,18 @@ public record AppendKey(
   /** A batch append, which no later attempt can recognize. */
   public static final AppendKey PLAIN = new AppendKey(Kind.PLAIN, null, 0, 0, 0, 0, null);
 
+  /** In the place of a stream's id. No query and no application can have it. */
+  static final String GROUPS = "groups";
+
+  /** The key of the markers that the groups of one write have for themselves. */
+  static AppendKey ofGroups(long id) {
+    return new AppendKey(Kind.PLAIN, GROUPS, id, 0, 0, 0, null);
+  }
+
+  boolean isOfGroups() {
+    return GROUPS.equals(stream);
+  }
+
   /** Who makes the write. */
   public enum Kind {
     PLAIN,

@@ -52,7 +52,7 @@ public final class BatchHistory {
   }
 
   /** Whether another run, or an attempt in doubt, may have stored a write. */
-  boolean mayHave(AppendKey key) {
+  public boolean mayHave(AppendKey key) {
     return key.kind() == AppendKey.Kind.VERSION
         || key.stream() != null && key.batch() <= highestStored;
   }

@@ -6,7 +6,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.questdbsf.audit.StatementCount;
@@ -32,8 +31,9 @@ import org.slf4j.Logger;
  *
  * <p>The send loop finds a server, waits out outages, and offers a turn on each connection. At a
  * turn, this class first settles any attempt that may have stored the rows. It then lets the
- * connection send what is left, or inserts that from the staging tables. A step that fails is
- * repeated at the same or the next turn. An instance serves one call of {@link #run}.
+ * connection send what is left. If that is too much for one connection, the turn stays open while a
+ * {@link GroupCommit} or an INSERT from the staging tables stores it. A step that fails is repeated
+ * at the same or the next turn. An instance serves one call of {@link #run}.
  */
 public final class ExactAppend {
   private static final Logger LOG = EscapingLogger.of(ExactAppend.class);
@@ -42,6 +42,9 @@ public final class ExactAppend {
 
   /** How long an interrupted write waits for the answer to its commit. */
   private static final long GRACE_MILLIS = 5_000;
+
+  /** How long an interrupted write goes on, if only some of its groups are stored. */
+  private static final long FINISH_MILLIS = 120_000;
 
   /**
    * After so many queries have timed out, a marker's rows are no longer looked for. After twice as
@@ -64,7 +67,9 @@ public final class ExactAppend {
   private final Set<Part> pending;
 
   private Transaction transaction;
-  private boolean isStaged;
+  private boolean isLarge;
+  private GroupCommit grouped; // null unless the write has tried groups
+  private Wait finishing; // null unless an interrupt has come too late for the groups
   private boolean hasLookedBack;
   private int refusals;
   private int timeouts;
@@ -114,17 +119,20 @@ public final class ExactAppend {
    */
   public long run() throws InterruptedException {
     try {
-      isStaged = !rows.fitTransaction();
+      isLarge = !rows.fitTransaction();
       // At a distance, a query during the turn outdates the connection's lookup, and so costs two
       // round trips. Only a plain append has no other reason to wait there.
-      if (!isStaged && key.stream() == null) {
+      if (!isLarge && key.stream() == null) {
         MarkerTables.countAhead(
             sql, settings.endpoints(), pending.stream().map(Part::table).toList());
       }
-      transaction = rows.begin(!isStaged);
-      takeTurns();
+      transaction = rows.begin(!isLarge);
+      takeTurnsOrFinishGroups();
     } catch (SfException | InterruptedException e) {
       endEarly(e);
+    }
+    if (finishing != null) {
+      Thread.currentThread().interrupt();
     }
     if (key.kind() == AppendKey.Kind.SINK) {
       history.forgetAnswers();
@@ -143,21 +151,69 @@ public final class ExactAppend {
     }
   }
 
+  /** A part of the rows is worse than all of them, so an interrupt must wait for the rest. */
+  private void takeTurnsOrFinishGroups() throws InterruptedException {
+    while (true) {
+      try {
+        takeTurns();
+        return;
+      } catch (InterruptedException e) {
+        if (!mustFinish()) {
+          throw e;
+        } else if (finishing == null) {
+          finishing = Wait.every(clock, POLL_MILLIS).atMost(FINISH_MILLIS);
+        } else {
+          finishing.pause();
+        }
+      }
+    }
+  }
+
+  private boolean mustFinish() {
+    return mayHaveGroups() && (finishing == null || !finishing.isOver());
+  }
+
+  private boolean mayHaveGroups() {
+    return grouped != null && grouped.mayHaveStored();
+  }
+
+  private void waiting(SqlFailure failure) throws InterruptedException {
+    if (finishing == null) {
+      rows.waiting(failure);
+    } else if (!mustFinish()) {
+      throw new InterruptedException();
+    }
+  }
+
+  private void yieldConnections(Wait forOne) {
+    if (!mayHaveGroups()) {
+      rows.groups()
+          .ifPresent(
+              open -> open.yieldIfStarving(forOne.millis(), /* isAnotherConnected= */ false));
+    }
+  }
+
   private void takeTurns() throws InterruptedException {
     HeldFrames frames = new HeldFrames(rows.sender());
     Wait total = Wait.every(clock, POLL_MILLIS);
+    Wait unconnected = Wait.every(clock, POLL_MILLIS);
     Wait failing = null;
     while (!isAcknowledged()) {
       Transaction.Turn turn = transaction.turn();
+      boolean isBusy = turn == null || isLarge && failing == null;
+      if (finishing != null || isBusy && total.millis() >= SLOW_MILLIS) {
+        waiting(null);
+      }
       if (turn == null) {
-        if (total.millis() >= SLOW_MILLIS) {
-          rows.waiting(null);
-        }
+        yieldConnections(unconnected);
         frames.awaitTurn(transaction, POLL_MILLIS);
         continue;
       }
       try {
-        transaction.answer(turn, turn.hasSent() ? commitIfAlone(turn) : decide(turn));
+        Transaction.Verdict verdict = turn.hasSent() ? commitIfAlone(turn) : decide(turn);
+        if (verdict != null) {
+          transaction.answer(turn, verdict);
+        }
         failing = null;
         if (pending.isEmpty()) {
           awaitQuietly(SLOW_MILLIS); // only so that the sender can be used again
@@ -167,9 +223,11 @@ public final class ExactAppend {
         failing = failing != null ? failing : Wait.every(clock, POLL_MILLIS).atMost(timeoutMillis);
         timeouts += e.isTimeout() ? 1 : 0;
         requireHope(e, failing);
-        rows.waiting(e);
+        yieldConnections(failing);
+        waiting(e);
         failing.pause();
       }
+      unconnected.extend();
     }
   }
 
@@ -209,6 +267,7 @@ public final class ExactAppend {
     return count == 1 ? "table '%s'".formatted(rows.parts().get(0).table()) : count + " tables";
   }
 
+  /** Returns null if the turn stays open for another step. */
   private Transaction.Verdict decide(Transaction.Turn turn)
       throws SqlFailure, InterruptedException {
     StagingSql db = new StagingSql(sql, turn.host(), timeoutMillis);
@@ -222,14 +281,25 @@ public final class ExactAppend {
     }
     Outcomes outcomes = new Outcomes(db, markers, key);
     var stored = new StoredRows(db, markers, rows, history, timeouts >= MOST_TIMEOUTS);
-    var repeats = new Repeats(markers, stored, key, history);
+    var repeats = new Repeats(markers, outcomes, stored, key, history);
     lookBack(db, outcomes, repeats);
     if (turn.last() != null && turn.last().number() > settledCommits) {
       settleCommit(turn, outcomes, repeats);
     }
-    isStaged |= transaction.hasTooManyTables();
-    isStaged |= pending.stream().anyMatch(part -> part.rows() >= markers.rowLimit());
-    while (isStaged && !pending.isEmpty()) {
+    isLarge |= transaction.hasTooManyTables();
+    isLarge |= pending.stream().anyMatch(part -> part.rows() >= markers.rowLimit());
+    if (isLarge && !pending.isEmpty() && rows.groups().isPresent()) {
+      OpenGroups groups = rows.groups().get();
+      if (!groups.isGivenUp() && !advanceGroups(db, outcomes, groups)) {
+        return null;
+      } else if (groups.isGivenUp()) {
+        groups.rejectIfSplit(db);
+        if (grouped != null) {
+          grouped.withdraw(markers);
+        }
+      }
+    }
+    while (isLarge && !pending.isEmpty()) {
       rows.waiting(null);
       if (insertInDoubt.isEmpty()) {
         insert(db, outcomes, pending.iterator().next());
@@ -252,6 +322,32 @@ public final class ExactAppend {
             .map(Part::table)
             .collect(Collectors.toSet());
     return markers.enclose(key, intents, leftOut);
+  }
+
+  /** Returns whether the table has all rows. */
+  private boolean advanceGroups(StagingSql db, Outcomes outcomes, OpenGroups groups)
+      throws SqlFailure, InterruptedException {
+    Part part = pending.iterator().next();
+    grouped = grouped != null ? grouped : new GroupCommit(groups, key, part);
+    var announcer =
+        new GroupCommit.Announcer() {
+          @Override
+          public Marker intent() throws SqlFailure, InterruptedException {
+            return intents(List.of(part), groups.times()).get(0);
+          }
+
+          @Override
+          public boolean isAlone(Marker marker) throws SqlFailure, InterruptedException {
+            return ExactAppend.this.isAlone(outcomes, List.of(marker));
+          }
+        };
+    if (!grouped.advance(db, markers, announcer)) {
+      return false;
+    } else if (grouped.lacksAnOk()) {
+      noteStored(db, part);
+    }
+    pending.remove(part);
+    return true;
   }
 
   /** Leaves out the parts that another run has stored. */
@@ -295,18 +391,14 @@ public final class ExactAppend {
     return false;
   }
 
-  /**
-   * Each attempt has its own number, so that the markers of one cannot stand for another.
-   *
-   * @param ofServer the times of the rows that have none of their own
-   */
+  /** The markers of a new attempt. Takes the times of the rows that have none of their own. */
   private List<Marker> intents(List<Part> parts, TimeSpan ofServer)
       throws SqlFailure, InterruptedException {
     if (key.kind() == AppendKey.Kind.VERSION) { // a rerun learns more from an exact position
       parts.forEach(part -> markers.forgetCount(part.table()));
     }
     Map<String, StatementCount> counts = markers.counts(parts.stream().map(Part::table).toList());
-    long attempt = UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
+    long attempt = Marker.newAttempt();
     history.ownAttempts.add(attempt);
     return parts.stream()
         .map(part ->
@@ -395,6 +487,9 @@ public final class ExactAppend {
     if (transaction != null) {
       rows.discard();
     }
+    if (mayHaveGroups() && endGroups(error)) {
+      return;
+    }
     boolean isLastInsertAnswered =
         durability == Durability.NONE
             && pending.size() == 1
@@ -438,6 +533,29 @@ public final class ExactAppend {
     throw isOfMarkers ? MarkerTables.unavailable(tables(), known.detail()) : known;
   }
 
+  /** Returns whether the table has all rows, and throws if it may have some. */
+  private boolean endGroups(Exception error) {
+    StoredGroups found = grouped.end();
+    if (found.groups().isEmpty()) {
+      return false;
+    }
+    SfException known = error instanceof SfException own ? own : null;
+    if (known == null) {
+      Thread.currentThread().interrupt();
+    }
+    boolean isDurable = durability == Durability.NONE || !grouped.lacksAnOk();
+    if (isDurable && found.rows() == rows.parts().get(0).rows()) {
+      return true;
+    }
+    history.ownAttempts.remove(grouped.announced().orElseThrow().attempt());
+    history.highestStored = Long.MAX_VALUE;
+    throw grouped.partial(found, why(known), known);
+  }
+
+  private static String why(SfException cause) {
+    return cause == null ? "the write was interrupted" : cause.detail().replaceFirst("\\.$", "");
+  }
+
   private Transaction.Commit commitInDoubt() {
     Transaction.Commit last = transaction == null ? null : transaction.lastCommit();
     return last != null && last.number() > settledCommits && !intents.isEmpty() ? last : null;
@@ -460,12 +578,7 @@ public final class ExactAppend {
     return new SfException(
         ErrorCode.OUTCOME_UNKNOWN,
         "The commit of the write to %s was sent, but not confirmed: %s. The table has all of its rows or none. %s"
-            .formatted(
-                tables(),
-                cause == null
-                    ? "the write was interrupted"
-                    : cause.detail().replaceFirst("\\.$", ""),
-                step),
+            .formatted(tables(), why(cause), step),
         cause);
   }
 

@@ -9,7 +9,7 @@ import org.questdbsf.replay.Transaction;
 import org.questdbsf.sender.Sender;
 
 /** The rows of all tasks of a write, on the driver, with the sender that commits them. */
-public interface HeldRows {
+public interface HeldRows extends Stageable {
   List<Part> parts();
 
   /** Whether all rows are in memory, and few enough for one connection. */
@@ -28,11 +28,8 @@ public interface HeldRows {
   /** Stops that sender. Nothing leaves it after this call. */
   void discard();
 
-  /** Sends a part's rows to its staging table, unless they are there, and waits for their OKs. */
-  StagedRows stage(Part part) throws InterruptedException;
-
-  /** Forgets and returns a part's staged rows, if it has any and they can be staged again. */
-  Optional<StagedRows> unstage(Part part);
+  /** What sends the rows if they do not fit one transaction; empty if they are staged then. */
+  Optional<OpenGroups> groups();
 
   /** Creates a part's table if the write may, and checks it, if a server answers. */
   void checkTable(Part part) throws InterruptedException;

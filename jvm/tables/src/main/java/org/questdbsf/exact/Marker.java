@@ -2,6 +2,7 @@ package org.questdbsf.exact;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -14,7 +15,8 @@ import org.questdbsf.metadata.TimeSpan;
  *
  * @param attempt a random number
  * @param count of the table, from before the attempt
- * @param insert describes the {@link StagedInsert} in the state STAGED; otherwise empty
+ * @param note describes the {@link StagedInsert} in the state STAGED, and has the id of the groups
+ *     in the state GROUPED; otherwise empty
  * @param micros the server's time; 0 for an intent that was not read from a table
  */
 record Marker(
@@ -27,7 +29,7 @@ record Marker(
     long hash,
     StatementCount count,
     Outline outline,
-    String insert,
+    String note,
     long micros) {
   private static final int NUMBERS = 7;
 
@@ -39,6 +41,8 @@ record Marker(
     BEGUN,
     /** Recorded before an INSERT from a staging table. */
     STAGED,
+    /** Recorded before the commits of a large append's groups, which have their own markers. */
+    GROUPED,
     /** Committed after the table's rows. */
     COMMITTED,
     /** The table does not have the rows, or the user has asked to send them again. */
@@ -97,6 +101,11 @@ record Marker(
     }
   }
 
+  /** Each attempt has its own number, so that the markers of one cannot stand for another. */
+  static long newAttempt() {
+    return UUID.randomUUID().getLeastSignificantBits() & Long.MAX_VALUE;
+  }
+
   static Marker intent(
       AppendKey key, long attempt, Part part, TimeSpan times, StatementCount count) {
     return new Marker(
@@ -146,7 +155,7 @@ record Marker(
             .mapToObj(Marker::word)
             .collect(Collectors.joining(" "));
     return "%s %s%s /%s"
-        .formatted(state.word(), numbers, insert.isEmpty() ? "" : " " + insert, outline.text());
+        .formatted(state.word(), numbers, note.isEmpty() ? "" : " " + note, outline.text());
   }
 
   Id id() {
@@ -154,22 +163,24 @@ record Marker(
   }
 
   Marker as(State next) {
-    return new Marker(next, attempt, table, writer, input, rows, hash, count, outline, "", micros);
+    return with(next, "", micros);
+  }
+
+  Marker with(State next, String newNote, long at) {
+    return new Marker(next, attempt, table, writer, input, rows, hash, count, outline, newNote, at);
   }
 
   Marker staged(StagedInsert planned) {
-    return new Marker(
-        State.STAGED,
-        attempt,
-        table,
-        writer,
-        input,
-        rows,
-        hash,
-        count,
-        outline,
-        planned.text(),
-        planned.micros());
+    return with(State.STAGED, planned.text(), planned.micros());
+  }
+
+  Marker grouped(AppendKey ofGroups) {
+    return with(State.GROUPED, word(ofGroups.batch()), micros);
+  }
+
+  /** The key of its groups' markers, in the state GROUPED. */
+  AppendKey groups() {
+    return AppendKey.ofGroups(number(note));
   }
 
   boolean hasRowsOf(Part part) {

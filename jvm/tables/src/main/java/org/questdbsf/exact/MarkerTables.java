@@ -265,7 +265,7 @@ public final class MarkerTables {
     TemporaryTables.drop(db.withoutRetries(), known.listed.getAndSet(Set.of()));
   }
 
-  private String begun() {
+  String begun() {
     return PREFIX + "begun" + prepared.suffix;
   }
 
@@ -305,6 +305,14 @@ public final class MarkerTables {
         opening,
         message(commits(), key, intents, State.COMMITTED),
         /* asksAgain= */ key.kind() == AppendKey.Kind.VERSION && !intents.isEmpty());
+  }
+
+  /** The same for a group, which stays open. The write's marker stands for its intent. */
+  Transaction.Verdict encloseGroup(AppendKey key, Marker intent) {
+    byte[] opening = message(begun(), key, List.of(intent), State.BEGUN);
+    MessageHeader.defer(opening, 0);
+    byte[] closing = message(commits(), key, List.of(intent), State.COMMITTED);
+    return new Transaction.Verdict(Set.of(), List.of(opening), closing, /* asksAgain= */ true);
   }
 
   /** Texts travel as VARCHAR, so that the message does not touch the connection's dictionary. */
@@ -364,6 +372,9 @@ public final class MarkerTables {
 
   private String ofStream(AppendKey key) throws SqlFailure, InterruptedException {
     String own = "stream = " + literal(key.stream());
+    if (key.isOfGroups()) {
+      return own;
+    }
     String voids = "%s AND table_name = '%s' LIMIT -1".formatted(own, ALL_TABLES);
     if (voided == null) {
       voided =
@@ -392,9 +403,10 @@ public final class MarkerTables {
       throws SqlFailure, InterruptedException {
     String field = "cast(split_part(detail, '/', %s) AS long)";
     String condition =
-        "table_name = %s AND attempt != %sL AND coalesce(%s, 0L) < %sL AND coalesce(%s, %sL) >= %sL LIMIT -%s"
+        "table_name = %s AND stream != '%s' AND attempt != %sL AND coalesce(%s, 0L) < %sL AND coalesce(%s, %sL) >= %sL LIMIT -%s"
             .formatted(
                 literal(marker.table()),
+                AppendKey.GROUPS, // their write has a marker for all of them
                 marker.attempt(),
                 field.formatted(2),
                 micros(times.end()),

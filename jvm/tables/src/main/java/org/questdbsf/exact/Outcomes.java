@@ -22,7 +22,7 @@ import org.questdbsf.server.StagingSql;
 
 /**
  * Finds out what has become of attempts. Once it has answered, none of them can store any rows,
- * unless its state is still STAGED.
+ * unless its state is still STAGED or GROUPED.
  */
 final class Outcomes {
   /** A server that makes no progress for so long, in a commit or with a log, has failed. */
@@ -78,7 +78,8 @@ final class Outcomes {
 
   private boolean isAnyRecent(List<Marker> found, Set<Long> except)
       throws SqlFailure, InterruptedException {
-    long last = lastMicros(lastSteps(found, except), Set.of(State.INTENT, State.STAGED));
+    long last =
+        lastMicros(lastSteps(found, except), Set.of(State.INTENT, State.STAGED, State.GROUPED));
     return last > 0 && db.nowMicros() - last < 1000 * RIVAL_MILLIS;
   }
 
@@ -91,15 +92,19 @@ final class Outcomes {
    */
   boolean isAlone(List<Marker> own, Set<Long> known) throws SqlFailure, InterruptedException {
     Set<String> tables = own.stream().map(Marker::table).collect(Collectors.toSet());
-    return (own.get(0).state() == State.STAGED || markers.isUnfenced(own.get(0)))
+    return (own.get(0).state() != State.INTENT || markers.isUnfenced(own.get(0)))
         && lastSteps(read(markers.ofBatch(key)), known).stream()
             .noneMatch(other -> other.state() != State.VOID && tables.contains(other.table()));
   }
 
-  /** The same for one attempt of this write, whose markers the server may lack. */
+  /** The same for attempts of this write, whose markers the server may lack. */
   List<Marker> ofAttempt(List<Marker> own, boolean mayBeOnItsWay)
       throws SqlFailure, InterruptedException {
-    String condition = "attempt = " + own.get(0).attempt();
+    String condition =
+        own.stream()
+            .map(marker -> "attempt = " + marker.attempt())
+            .distinct()
+            .collect(Collectors.joining(" OR "));
     List<Marker> found = new ArrayList<>(own);
     found.addAll(markers.readCommits(condition));
     if (has(State.INTENT, found, Set.of())) {
@@ -115,7 +120,7 @@ final class Outcomes {
       boolean mayBeOnItsWay,
       boolean areEarlier)
       throws SqlFailure, InterruptedException {
-    if (mayBeOnItsWay && has(State.INTENT, found, except)) {
+    if (mayBeOnItsWay && (has(State.INTENT, found, except) || has(State.GROUPED, found, except))) {
       markers.fence();
       found.addAll(markers.readBegun(condition));
     }
@@ -175,18 +180,43 @@ final class Outcomes {
     return markers.stream()
         .filter(marker -> marker.id().equals(id) && marker.state() == State.STAGED)
         .findAny()
-        .map(marker -> StagedInsert.parse(marker.insert()));
+        .map(marker -> StagedInsert.parse(marker.note()));
   }
 
   private Marker outcomeOf(Marker last, List<Marker> all) throws SqlFailure, InterruptedException {
     return switch (last.state()) {
       case COMMITTED, VOID -> last;
       case INTENT -> last.as(State.VOID);
-      case BEGUN -> hasTransactionSince(last) ? last : last.as(State.VOID);
+      case BEGUN -> key.isOfGroups() || hasTransactionSince(last) ? last : last.as(State.VOID);
+      case GROUPED -> outcomeOfGroups(last);
       case STAGED ->
           last.as(
               insertOf(last.id(), all).orElseThrow().outcome(db, last, () -> isUntouched(last)));
     };
+  }
+
+  /** Stays GROUPED if the table has some of the groups, or may have. */
+  private Marker outcomeOfGroups(Marker write) throws SqlFailure, InterruptedException {
+    StoredGroups stored = groupsOf(write);
+    if (stored.groups().isEmpty()) {
+      return write.as(State.VOID);
+    }
+    return stored.rows() == write.rows()
+        ? write.with(State.COMMITTED, "", stored.lastMicros())
+        : write;
+  }
+
+  /** What the groups of a marker have stored. A fence must have followed that marker. */
+  StoredGroups groupsOf(Marker write) throws SqlFailure, InterruptedException {
+    String condition = markers.ofBatch(write.groups());
+    return new StoredGroups(
+        new Outcomes(db, markers, write.groups())
+            .settle(
+                condition,
+                read(condition),
+                Set.of(),
+                /* mayBeOnItsWay= */ true,
+                /* areEarlier= */ true));
   }
 
   /** An earlier write's staging table is of no further use. This write may need its own again. */

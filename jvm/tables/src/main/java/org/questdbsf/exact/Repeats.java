@@ -19,7 +19,12 @@ import org.questdbsf.qwp.frame.FrameHash;
  * Decides whether a write is a repeat. It is if a marker identifies it, and it is then skipped
  * unless that marker's rows are gone. Where neither is certain, the user decides.
  */
-record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHistory history) {
+record Repeats(
+    MarkerTables markers,
+    Outcomes outcomes,
+    StoredRows stored,
+    AppendKey key,
+    BatchHistory history) {
 
   /**
    * The parts that an earlier write has stored. Uses no marker unless it returns.
@@ -38,6 +43,10 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
               .filter(one -> one.table().equals(part.table()) && !history.used.contains(one.id()))
               .toList();
       Marker match = match(part, unused);
+      if (match == null || match.state() == State.GROUPED) {
+        unused = withoutPartial(part, unused);
+        match = match(part, unused);
+      }
       if (match != null && confirm(match, part)) {
         used.put(match, part);
         skipped.add(part);
@@ -59,6 +68,41 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
       history.highestStored = Math.max(highest, key.batch());
     }
     return skipped;
+  }
+
+  /**
+   * Voids the attempts that have stored only some of their groups, and returns the others. Nothing
+   * shows which rows they lack, so their rows must be gone, unless the user accepts duplicates.
+   */
+  private List<Marker> withoutPartial(Part part, List<Marker> unused)
+      throws SqlFailure, InterruptedException {
+    for (Marker marker : unused.stream().filter(one -> one.state() == State.GROUPED).toList()) {
+      String alert = "%s-%x".formatted(key.batch(), marker.attempt());
+      StoredGroups groups = outcomes.groupsOf(marker);
+      if (choice(alert) != Alerts.Choice.SEND
+          && stored.presence(marker.with(State.COMMITTED, "", groups.lastMicros()), part)
+              != Presence.NONE) {
+        throw partial(alert, groups.describe(marker.table(), marker.rows()));
+      }
+      markers.record(key, marker.as(State.VOID));
+      history.used.add(marker.id());
+      if (history.alerts != null) {
+        history.answeredAlerts.add(alert);
+      }
+    }
+    return unused.stream().filter(one -> one.state() != State.GROUPED).toList();
+  }
+
+  private SfException partial(String alert, String progress) {
+    String problem =
+        "%s was interrupted during its commit. %s Remove those rows, and %s, which then stores all of them. The table may have other rows at the same timestamps."
+            .formatted(
+                key.describe(),
+                progress,
+                key.kind() == Kind.VERSION ? "run the write again" : "restart the stream");
+    return history.alerts != null
+        ? history.alerts.raise(alert, problem, /* offersSkip= */ false)
+        : new SfException(ErrorCode.OUTCOME_UNKNOWN, problem);
   }
 
   /** The marker of this write, or null. Equal rows come first, because markers may compete. */
@@ -211,7 +255,7 @@ record Repeats(MarkerTables markers, StoredRows stored, AppendKey key, BatchHist
 
   private SfException stop(String alert, String problem) {
     if (history.alerts != null) {
-      return history.alerts.raise(alert, problem);
+      return history.alerts.raise(alert, problem, /* offersSkip= */ true);
     }
     String send =
         switch (key.kind()) {

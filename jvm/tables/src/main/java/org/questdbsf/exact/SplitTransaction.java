@@ -69,7 +69,7 @@ record SplitTransaction(StagingSql db, AppendKey key) {
         };
     return new SfException(
         ErrorCode.OUTCOME_UNKNOWN,
-        "Table '%1$s' was renamed to '%2$s' during this write, and QuestDB may have stored some of the write's %3$s rows in '%2$s'. The new table '%1$s' has none of them. %4$s to store them all in '%1$s'. If you keep '%2$s', check it for copies of these rows."
-            .formatted(intent.table(), renamed, intent.rows(), step));
+        "Table '%1$s' was renamed to '%2$s' during this write, and QuestDB may have stored some of the write's rows in '%2$s'. The new table '%1$s' has none of them. %3$s to store them all in '%1$s'. If you keep '%2$s', check it for copies of these rows."
+            .formatted(intent.table(), renamed, step));
   }
 }

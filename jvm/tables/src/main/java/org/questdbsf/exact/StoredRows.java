@@ -21,7 +21,7 @@ import org.questdbsf.server.TimeRanges;
  * @param givesUp whether these queries have timed out too often
  */
 record StoredRows(
-    StagingSql db, MarkerTables markers, HeldRows rows, BatchHistory history, boolean givesUp) {
+    StagingSql db, MarkerTables markers, Stageable rows, BatchHistory history, boolean givesUp) {
   private static final long DAY_MICROS = TimeUnit.DAYS.toMicros(1);
   private static final int MOST_COLUMNS = 32;
 

@@ -1,11 +1,12 @@
 /**
  * Exactly-once appends to tables without deduplication keys. Tasks do not write to the table. The
- * driver commits all their rows in one transaction, and marker rows record that it has.
+ * driver commits all their rows together, and marker rows record that it has.
  *
  * <p>Read {@link org.questdbsf.exact.ExactAppend} first. It takes the {@code HeldRows} of a write,
  * in one {@code Part} for each table. Small writes go through the send loop, between two {@code
- * Marker}s in the {@code MarkerTables}. Larger ones are {@code StagedRows}, which a {@code
- * StagedInsert} copies.
+ * Marker}s in the {@code MarkerTables}. A larger one is cut into {@code HeldGroups}, which wait on
+ * the server as {@code OpenGroups} until their {@code GroupCommit}. What does not fit those becomes
+ * {@code StagedRows}, which a {@code StagedInsert} copies.
  *
  * <p>If a write may be stored already, {@code Outcomes} finds out what has become of each attempt,
  * and {@code Repeats} decides whether one of them is this write. It knows the write by its {@code

@@ -41,6 +41,8 @@ final class Bracket {
   private Iterator<byte[]> opening;
   private boolean awaitsFlush; // the last opening message commits
   private boolean owesSecondTurn;
+  private boolean isPinging; // for the producer, who gets another turn
+  private Transaction.Stage stage;
   private long closingSequence = Long.MAX_VALUE;
 
   private int pongs;
@@ -94,7 +96,7 @@ final class Bracket {
   private boolean takeVerdict() {
     if (transaction == null) {
       transaction = context.parts.transaction().get();
-      offer(/* hasSent= */ false);
+      offer(Transaction.Stage.CONNECTED);
     }
     Transaction.Verdict verdict = transaction.verdict();
     if (verdict == null) {
@@ -107,22 +109,39 @@ final class Bracket {
     return true;
   }
 
-  private void offer(boolean hasSent) {
-    transaction.offer(wire.link().endpoint(), hasSent);
+  private void offer(Transaction.Stage reached) {
+    stage = reached;
+    transaction.offer(wire.link().endpoint(), reached);
     context.progress.wakeWaiters();
   }
 
-  /** Offers the second turn if the producer wants one. Returns whether the commit may follow. */
+  /** Whether the server has all frames, and the producer keeps their commit back. */
+  boolean isKeptOpen() {
+    return awaitsCommit() && stage != Transaction.Stage.CONNECTED && transaction.verdict() == null;
+  }
+
+  /** Whether the commit must wait for a lookup of its tables. */
+  boolean needsLookup() {
+    return stage != Transaction.Stage.PINGED && mayBeSplit();
+  }
+
+  /** Offers the turns that the producer wants after a flush. Returns whether to commit. */
   boolean mayCommit() throws Disconnect {
     if (owesSecondTurn) {
       owesSecondTurn = false;
-      offer(/* hasSent= */ true);
+      offer(Transaction.Stage.SENT);
+    } else if (isPinging) {
+      isPinging = false;
+      offer(Transaction.Stage.PINGED);
     }
     Transaction.Verdict verdict = transaction.verdict();
     if (verdict != null && verdict.closing() == null) {
       throw Disconnect.planned("another run of the same write has begun");
+    } else if (verdict != null && verdict.asksAgain()) {
+      isPinging = true;
+      ping();
     }
-    return verdict != null;
+    return verdict != null && !isPinging;
   }
 
   private void leaveOut(Set<String> tables) {
@@ -160,12 +179,16 @@ final class Bracket {
   /** Whether the server has taken all sent messages. If that is not known, asks with a PING. */
   boolean isFlushed() {
     if (pingedAfter != wire.inFlight().lastSequence()) {
-      pingedAfter = wire.inFlight().lastSequence();
-      context.emit(new Action.Ping());
-      keepalive.pinged(context.now());
-      awaitedPongs = keepalive.pings();
+      ping();
     }
     return pongs >= awaitedPongs;
+  }
+
+  private void ping() {
+    pingedAfter = wire.inFlight().lastSequence();
+    context.emit(new Action.Ping());
+    keepalive.pinged(context.now());
+    awaitedPongs = keepalive.pings();
   }
 
   /** Sends the commit. The audit covers only the frames' tables, and not those of the producer. */

@@ -164,7 +164,7 @@ final class FrameTransmitter {
       hold =
           !bracket.mayCommit()
               ? Hold.VERDICT
-              : bracket.mayBeSplit() ? checkTablesForCommit() : Hold.NONE;
+              : bracket.needsLookup() ? checkTablesForCommit() : Hold.NONE;
       if (hold == Hold.NONE) {
         bracket.commit();
       }

@@ -176,6 +176,7 @@ final class Session {
     long counted = Math.max(context.ring.ackedFsn(), inFlight.okFsn());
     boolean owesOk = inFlight.sent(counted + 1) && !held.coverAllSent();
     owesOk &= !(audit.isInGroup() && lookups.isAsking()); // a group is answered only at its end
+    owesOk &= !bracket.isKeptOpen();
     owesOk |= bracket.awaitsPong();
     keepalive.unacknowledged(owesOk || wait.isWaiting() && pongsAtPing == pongs, now);
     boolean confirming = acks.confirmationsPending();

@@ -4,7 +4,6 @@ import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import org.questdbsf.runtime.Clock;
 
 /**
  * Stores segments in heap arrays. Unlike direct memory, an array needs no cleaner, and a late
@@ -12,7 +11,7 @@ import org.questdbsf.runtime.Clock;
  * ring that keeps up allocates nothing. The further arrays of a burst are used again until the
  * collector takes them, because each new one may start a collection.
  */
-final class MemoryStorage implements SegmentStorage {
+final class MemoryStorage extends TransientStorage {
   private final int segmentBytes;
   private final Deque<WeakReference<byte[]>> surplus = new ArrayDeque<>();
   private byte[] recycled;
@@ -22,7 +21,7 @@ final class MemoryStorage implements SegmentStorage {
     this.segmentBytes = segmentBytes;
   }
 
-  /** Lets go of the array for the next spare. */
+  @Override
   void clear() {
     recycled = null;
   }
@@ -38,43 +37,10 @@ final class MemoryStorage implements SegmentStorage {
   }
 
   @Override
-  public void begin(Segment spare, long baseFsn, Clock clock) {
-    spare.begin(baseFsn, 0, clock);
-  }
-
-  @Override
-  public void writeSymbols(Symbols symbols, boolean force) {}
-
-  @Override
-  public void clearSymbols() {}
-
-  @Override
-  public void forceSegmentList() {}
-
-  @Override
   public void remove(Segment segment) {
     if (recycled != null) {
       surplus.push(new WeakReference<>(recycled));
     }
     recycled = segment.bytes().array();
-  }
-
-  @Override
-  public void force(Segment segment) {}
-
-  @Override
-  public void forceNames() {}
-
-  @Override
-  public void writeMarks(Marks marks, boolean force) {}
-
-  @Override
-  public boolean durable() {
-    return false;
-  }
-
-  @Override
-  public long usableBytes() {
-    return Long.MAX_VALUE;
   }
 }

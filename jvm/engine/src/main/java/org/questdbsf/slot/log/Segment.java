@@ -36,6 +36,13 @@ public class Segment {
     this.baseFsn = baseFsn;
   }
 
+  /** A segment without a buffer, which overrides {@link #put} and {@link #read}. */
+  Segment(String label, int capacity) {
+    this.label = label;
+    this.bytes = null;
+    this.capacity = capacity;
+  }
+
   final String label() {
     return label;
   }
@@ -68,7 +75,7 @@ public class Segment {
   /** Activates a spare: writes a header with the first FSN and the current time. */
   public final void begin(long firstFsn, int flags, Clock clock) {
     baseFsn = firstFsn;
-    bytes.put(0, SegmentFormat.header(firstFsn, flags, clock.epochMillis() * 1000));
+    put(0, ByteBuffer.wrap(SegmentFormat.header(firstFsn, flags, clock.epochMillis() * 1000)));
     VarHandle.storeStoreFence(); // before the manifest names this segment
     fence();
   }
@@ -87,15 +94,20 @@ public class Segment {
   final void write(int at, byte[] header, List<ByteBuffer> payload) {
     int next = at + SegmentFormat.FRAME_HEADER_BYTES;
     for (ByteBuffer part : payload) {
-      bytes.put(next, part, part.position(), part.remaining());
+      put(next, part);
       next += part.remaining();
     }
     VarHandle.storeStoreFence();
-    bytes.put(at, header, 0, SegmentFormat.FRAME_HEADER_BYTES);
+    put(at, ByteBuffer.wrap(header, 0, SegmentFormat.FRAME_HEADER_BYTES));
     fence();
   }
 
-  final void read(int at, byte[] dst, int off, int len) {
+  /** Copies the remaining bytes of a buffer, whose position does not change. */
+  void put(int at, ByteBuffer part) {
+    bytes.put(at, part, part.position(), part.remaining());
+  }
+
+  void read(int at, byte[] dst, int off, int len) {
     bytes.get(at, dst, off, len);
     fence();
   }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -165,7 +166,20 @@ public final class SegmentRing implements AutoCloseable {
    */
   public static SegmentRing memory(
       RingSettings settings, SegmentBudget.Share share, SegmentKeeper keeper) {
-    var storage = new MemoryStorage((int) settings.segmentBytes());
+    return over(new MemoryStorage((int) settings.segmentBytes()), settings, share, keeper);
+  }
+
+  /** As {@link #memory}, but the frames wait in a temporary file in this folder. */
+  public static SegmentRing scratch(
+      Path folder, RingSettings settings, SegmentBudget.Share share, SegmentKeeper keeper) {
+    return over(new ScratchStorage(folder, (int) settings.segmentBytes()), settings, share, keeper);
+  }
+
+  private static SegmentRing over(
+      TransientStorage storage,
+      RingSettings settings,
+      SegmentBudget.Share share,
+      SegmentKeeper keeper) {
     var empty = new Contents(List.of(), -1, -1, -1);
     SegmentRing ring = new SegmentRing("(memory)", storage, share, settings, empty, keeper);
     ring.start(0, Marks.EMPTY);
@@ -529,12 +543,12 @@ public final class SegmentRing implements AutoCloseable {
     if (detach()) {
       state.share.close();
     }
-    if (state.storage instanceof MemoryStorage memory) { // a program may keep a closed sender
+    if (state.storage instanceof TransientStorage storage) { // a program may keep a closed sender
       active = null;
       state.head = null;
       state.spare.set(null);
       reader.leave();
-      memory.clear();
+      storage.clear();
     }
   }
 

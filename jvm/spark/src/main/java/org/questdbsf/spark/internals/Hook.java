@@ -59,6 +59,7 @@ public enum Hook {
   WAIT(
       "In an outage, a batch write waits in its tasks, or cannot be cancelled as a job. Nor can a"
           + " DELETE or the commit of an overwrite."),
+  GROUPS("A large append goes through a staging table, which is slower."),
   DISPLAY("Spark's UI, its metrics or a stream's status may lack some figures and messages."),
   EXECUTORS(
       DISPLAY,

@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import javax.annotation.Nullable;
 import org.questdbsf.exact.HeldRows;
 import org.questdbsf.exact.MarkerTables;
+import org.questdbsf.exact.OpenGroups;
 import org.questdbsf.exact.Part;
 import org.questdbsf.exact.StagedRows;
 import org.questdbsf.metadata.TableDescription;
@@ -16,31 +18,19 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.QwpLimits;
-import org.questdbsf.qwp.frame.FrameCopy;
-import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.replay.Transaction;
-import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.write.lane.HeldFrame;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.lane.Lane;
-import org.questdbsf.spark.write.lane.StagingWriter;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.questdbsf.spark.write.pool.TaskLanes;
 
-/**
- * The rows that all tasks of a batch have held, with the driver's lane that commits them. That lane
- * reports its errors, health and counters as an executor's lane does. Not thread-safe.
- */
+/** The rows that all tasks of a batch have held, with the driver's lane. Not thread-safe. */
 public final class DriverRows implements HeldRows, AutoCloseable {
-  private static final long LEAST_SEGMENT_BYTES = 128 << 10;
-
-  /** For the headers of a segment and a frame, and for the names that staging adds. */
-  private static final long SPARE_BYTES = 8 << 10;
-
   /** Is told that the commit takes a while. */
   @FunctionalInterface
   public interface Patience {
@@ -52,15 +42,14 @@ public final class DriverRows implements HeldRows, AutoCloseable {
   private final LaneSettings settings;
   private final Holding holding;
   private final List<HeldOutput.Result> results;
-
+  private final LargeAppend large; // null if the write cannot use groups
+  private final CommitLanes publisher;
   private final Patience patience;
   private final long began;
   private final List<Part> parts;
   private final List<HeldFrame> held;
-  private final List<StoredFrame> frames;
   private final Map<String, StagedRows> staged = new HashMap<>();
   private final TaskLanes lanes;
-  private boolean mayHaveStaged;
   private boolean isDiscarded;
   private Lane lane; // null until the transaction begins
 
@@ -69,13 +58,15 @@ public final class DriverRows implements HeldRows, AutoCloseable {
       LaneSettings ofWrite,
       Holding holding,
       List<HeldOutput.Result> results,
+      @Nullable LargeAppend large,
       ConnectionBudget budget,
       Patience patience) {
     this.pools = pools;
     this.holding = holding;
     this.results =
         results.stream().sorted(Comparator.comparingLong(HeldOutput.Result::attempt)).toList();
-
+    this.large = large;
+    this.publisher = large != null ? large.lanes() : new CommitLanes(pools, ofWrite);
     this.patience = patience;
     this.began = pools.clock().nanoTime();
     Map<String, Part> byTable = new LinkedHashMap<>();
@@ -83,21 +74,10 @@ public final class DriverRows implements HeldRows, AutoCloseable {
         task -> task.parts().forEach(part -> byTable.merge(part.table(), part, Part::plus)));
     this.parts = List.copyOf(byTable.values());
     this.held = this.results.stream().flatMap(task -> task.frames().stream()).toList();
-    this.frames = held.stream().map(HeldFrame::open).toList();
-    this.settings = ofWrite.forCommits(segmentBytes());
+    this.settings =
+        ofWrite.forCommits(CommitLanes.segmentBytes(fitTransaction() ? held : List.of()));
     pools.limitConnections(settings, budget);
     this.lanes = new TaskLanes(pools, settings);
-  }
-
-  /** An idle lane keeps its segments, so those of a stream with small batches must be small. */
-  private long segmentBytes() {
-    long needed = LEAST_SEGMENT_BYTES;
-    for (int i = 0; i < held.size(); i++) {
-      needed =
-          Math.max(
-              needed, held.get(i).bytes().length + FrameCopy.growthOf(frames.get(i)) + SPARE_BYTES);
-    }
-    return Long.highestOneBit(2 * needed - 1);
   }
 
   @Override
@@ -107,28 +87,23 @@ public final class DriverRows implements HeldRows, AutoCloseable {
 
   @Override
   public boolean fitTransaction() {
-    return results.stream().allMatch(task -> task.staged().isEmpty())
+    return results.stream().allMatch(HeldOutput.Result::isInMemory)
         && parts.stream().allMatch(part -> part.rows() < MarkerTables.USUAL_ROW_LIMIT)
-        && frames.stream().mapToLong(StoredFrame::symbolEnd).sum() <= QwpLimits.MAX_SYMBOLS;
+        && held.stream().mapToLong(frame -> frame.size().symbols()).sum() <= QwpLimits.MAX_SYMBOLS;
   }
 
   @Override
   public Transaction begin(boolean withRows) throws InterruptedException {
+    if (large != null) {
+      large.takeOver(results);
+    }
     lane = lanes.borrow();
+    return publisher.begin(lane, settings, withRows ? held : List.of());
+  }
 
-    HeldFrames sender = new HeldFrames(lane.sender());
-    if (!withRows) {
-      return sender.begin(List.of());
-    }
-    for (String table : held.stream().map(frame -> frame.rows().table()).distinct().toList()) {
-      lane.tables().binding(table, settings); // tells the send loop what the table must be like
-    }
-    long fsn = lane.sender().publishedFsn();
-    for (HeldFrame frame : held) {
-      lane.frameRows().begin(++fsn, frame.rows(), lane.sender().ackedFsn());
-      lane.frameRows().end(fsn);
-    }
-    return sender.begin(frames);
+  @Override
+  public Optional<OpenGroups> groups() {
+    return Optional.ofNullable(large).map(LargeAppend::groups);
   }
 
   @Override
@@ -146,7 +121,14 @@ public final class DriverRows implements HeldRows, AutoCloseable {
   public StagedRows stage(Part part) throws InterruptedException {
     if (!staged.containsKey(part.table())) {
       Map<Long, Long> accepted = new HashMap<>();
-      long dropped = stageHeld(part.table(), accepted);
+      long dropped = 0;
+      List<HeldFrame> frames =
+          held.stream().filter(one -> one.table().equals(part.table())).toList();
+      if (!frames.isEmpty()) {
+        CommitLanes.Staged sent = publisher.stage(frames, holding.stagingPrefix());
+        accepted.put(Holding.DRIVER, sent.rows());
+        dropped = sent.dropped();
+      }
       for (HeldOutput.Result task : results) {
         if (task.staged().containsKey(part.table())) {
           accepted.put(task.attempt(), task.staged().get(part.table()));
@@ -163,37 +145,16 @@ public final class DriverRows implements HeldRows, AutoCloseable {
 
   @Override
   public Optional<StagedRows> unstage(Part part) {
-    return fitTransaction() ? Optional.ofNullable(staged.remove(part.table())) : Optional.empty();
+    return haveTasksStaged() ? Optional.empty() : Optional.ofNullable(staged.remove(part.table()));
   }
 
-  /** Uses a lane of its own, because the first has a transaction. Returns the dropped rows. */
-  private long stageHeld(String table, Map<Long, Long> accepted) throws InterruptedException {
-    List<HeldFrame> ofTable = held.stream().filter(frame -> frame.table().equals(table)).toList();
-    if (ofTable.isEmpty()) {
-      return 0;
-    }
-    mayHaveStaged = true;
-    TaskLanes second = new TaskLanes(pools, settings);
-    try {
-      Lane own = second.borrow();
-      long droppedBefore = own.unsentRows();
-      StagingWriter writer = new StagingWriter(settings, holding.stagingPrefix(), Holding.DRIVER);
-      for (HeldFrame frame : ofTable) {
-        writer.publish(own, frame);
-      }
-      own.sender().awaitAcked(own.sender().publishedFsn());
-      accepted.put(Holding.DRIVER, writer.rowsByTable().get(table));
-      long dropped = own.unsentRows() - droppedBefore;
-      second.release(true);
-      return dropped;
-    } finally {
-      second.release(false);
-    }
+  private boolean haveTasksStaged() {
+    return results.stream().anyMatch(task -> !task.staged().isEmpty());
   }
 
   /** Whether the driver or an accepted task has written to a staging table. */
   public boolean mayHaveStaged() {
-    return mayHaveStaged || results.stream().anyMatch(task -> !task.staged().isEmpty());
+    return publisher.mayHaveStaged() || haveTasksStaged();
   }
 
   @Override
@@ -221,22 +182,19 @@ public final class DriverRows implements HeldRows, AutoCloseable {
     patience.waits();
   }
 
-  /** A sentence that names the rows of the frame that has failed the lane; empty if unknown. */
+  /** After {@link #close}: a sentence that names the rows of a frame that has failed, or none. */
   public String failedRows() {
-    return Optional.ofNullable(lane)
-        .flatMap(own -> own.sender().terminalError())
-        .filter(error -> error.table() != null)
-        .flatMap(error -> lane.frameRows().find(error.fromFsn()))
-        .map(rows ->
-            " The frame holds rows %s to %s of %s, table '%s'."
-                .formatted(rows.fromRow(), rows.toRow(), rows.task(), rows.table()))
-        .orElse("");
+    return publisher.failedRows();
   }
 
-  /** Returns the lane. One with unacknowledged frames is closed, and sends nothing more. */
+  /** Returns the lanes. One with unacknowledged frames is closed, and sends nothing more. */
   @Override
   public void close() {
+    if (large != null) {
+      large.close();
+    }
     if (lane != null) {
+      publisher.noteFailure(lane);
       lane.tables().awaitSql(null);
       lanes.waited(pools.clock().nanoTime() - began);
       lanes.release(lane.drained() && !isDiscarded);

@@ -26,6 +26,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.internals.DriverInbox;
 import org.questdbsf.spark.internals.IdleJob;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
@@ -38,8 +39,10 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
+import org.questdbsf.spark.write.lane.Spill;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.Route;
+import org.questdbsf.spark.write.plan.TaskSlots;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.slf4j.Logger;
@@ -65,6 +68,8 @@ public final class ExactCommit {
   private BatchHistory history = new BatchHistory();
   private Holding holding; // null unless the tasks hold rows
   private ConnectionBudget budget;
+  private LargeAppend large; // null unless the write may use groups
+  private DriverInbox inbox; // null unless its tasks may spill
 
   private long reservedBytes;
   private long heldRows;
@@ -127,11 +132,40 @@ public final class ExactCommit {
           new Holding(
               tasks,
               reservedBytes / Math.max(1, tasks),
+              openSpill(tasks, prefix),
               prefix,
               key.stream() != null,
               key.stream() == null ? Set.of() : varying.get());
     }
     return holding;
+  }
+
+  /** Returns null if the write cannot use groups. */
+  @Nullable
+  private Spill openSpill(int tasks, String stagingPrefix) {
+    LaneSettings settings = run.settings();
+    int writers = Math.min(tasks, budget.executors() * TaskSlots.lanes(run.options()));
+    int connections = budget.forGroups(writers);
+    boolean isOfOneTable = settings.plan().table() != null;
+    if (settings.route() == Route.Held.VERSIONS || !isOfOneTable || connections == 0) {
+      return null;
+    }
+    LargeAppend append =
+        DriverInbox.folder()
+            .map(
+                folder -> new LargeAppend(pools, settings, key, stagingPrefix, folder, connections))
+            .orElse(null);
+    inbox = append == null ? null : DriverInbox.open(append::put).orElse(null);
+    if (inbox == null) {
+      return null;
+    }
+    large = append;
+    // A group would create an unknown table, and be sent in vain for a repeated write.
+    if (settings.route() == Route.Held.EXACT && !history.mayHave(key)) {
+      pools.publisher().connect(QueryRegistry.shared()::receive);
+      large.sendEarly(results::heldAfter);
+    }
+    return inbox.address()::ask;
   }
 
   private String writer() {
@@ -184,7 +218,7 @@ public final class ExactCommit {
     QueryRegistry registry = QueryRegistry.shared();
     pools.publisher().connect(registry::receive);
     ConnectSettings servers = settings.config().connectSettings();
-    DriverRows rows = new DriverRows(pools, settings, holding, held, budget, this::waits);
+    DriverRows rows = new DriverRows(pools, settings, holding, held, large, budget, this::waits);
     var append =
         new ExactAppend(
             new SqlOverHttp(servers),
@@ -263,7 +297,7 @@ public final class ExactCommit {
     // A write with replicated acknowledgements cannot be staged, so its share must not shrink.
     if (key.stream() != null && ExactWrites.durability(run.options()) != Durability.REPLICATED) {
       long largest = held.stream().mapToLong(HeldOutput.Result::bytes).max().orElse(0);
-      boolean fitted = held.stream().allMatch(task -> task.staged().isEmpty());
+      boolean fitted = held.stream().allMatch(HeldOutput.Result::isInMemory);
       HeldMemory.shared()
           .needed(writer(), fitted ? OptionalLong.of(largest * held.size()) : OptionalLong.empty());
     }
@@ -304,9 +338,11 @@ public final class ExactCommit {
       return reports;
     }
     results.forgetHeld();
-    release();
     if (!hasCommitted) {
       JobWatch.await(results.job().tasksEnded, KILLED_TASKS_SECONDS);
+    }
+    release();
+    if (!hasCommitted) {
       dropStagingTables();
     }
     return !run.settings().route().holdsAllRows()
@@ -321,6 +357,11 @@ public final class ExactCommit {
   private void release() {
     HeldMemory.shared().release(reservedBytes);
     reservedBytes = 0;
+    if (inbox != null) {
+      inbox.close();
+      inbox = null;
+      large.close();
+    }
   }
 
   private void dropStagingTables() {

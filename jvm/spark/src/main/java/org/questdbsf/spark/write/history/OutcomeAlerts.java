@@ -39,10 +39,15 @@ record OutcomeAlerts(LedgerFiles files) implements Alerts {
   }
 
   @Override
-  public SfException raise(String name, String problem) {
+  public SfException raise(String name, String problem, boolean offersSkip) {
     String text =
-        "%s To send the rows, which duplicates any that are stored, delete the file %s and restart the stream. To skip them and keep the table as it is, rename that file to %s instead, and restart."
-            .formatted(problem, files.shown(alert(name)), skip(name));
+        "%s To send the rows, which duplicates any that are stored, delete the file %s and restart the stream."
+            .formatted(problem, files.shown(alert(name)));
+    if (offersSkip) {
+      text +=
+          " To skip them and keep the table as it is, rename that file to %s instead, and restart."
+              .formatted(skip(name));
+    }
     try {
       files.write(alert(name), text + "\n", /* createIfMissing= */ true);
       files.delete(skip(name));

@@ -8,12 +8,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.questdbsf.exact.MarkerTables;
 import org.questdbsf.exact.Part;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.FrameHash;
+import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.write.plan.LaneSettings;
@@ -21,14 +23,15 @@ import org.questdbsf.spark.write.plan.RowPlan;
 
 /**
  * The rows that one task attempt leaves to the driver. It keeps their frames in memory until they
- * exceed its share, and then sends them all to staging tables. Not thread-safe.
+ * exceed its share. It then sends them all to the driver's disk, or, if the driver refuses them, to
+ * staging tables. Not thread-safe.
  */
 public final class HeldOutput {
   /**
    * What the driver gets.
    *
    * @param spellings the names of the tables as the user gave them, by their lower case
-   * @param frames empty if the rows are staged
+   * @param frames those that are not staged
    * @param staged the rows in the staging tables, by the lower-case names of the user's tables
    * @param dropped the most of them that the task's lanes have dropped
    */
@@ -42,17 +45,24 @@ public final class HeldOutput {
       implements Serializable {
     /** The size of the frames. */
     public long bytes() {
-      return frames.stream().mapToLong(frame -> frame.bytes().length).sum();
+      return frames.stream().mapToLong(frame -> frame.size().bytes()).sum();
+    }
+
+    /** Whether the task has kept within its share. */
+    public boolean isInMemory() {
+      return staged.isEmpty() && frames.stream().noneMatch(HeldFrame::isSpilled);
     }
   }
 
   private final Holding holding;
   private final long attempt;
   private final StagingWriter staging;
-  private final List<HeldFrame> frames = new ArrayList<>();
+  private final List<HeldFrame> inMemory = new ArrayList<>();
+  private final List<HeldFrame> spilled = new ArrayList<>();
   private final Map<String, Part> parts = new LinkedHashMap<>();
   private final Map<String, String> spellings = new HashMap<>();
   private final Set<String> varying;
+  private Spill spill; // null if there is none, or once it has refused a frame
   private long bytes;
   private long rows;
 
@@ -60,6 +70,7 @@ public final class HeldOutput {
   public HeldOutput(LaneSettings settings, Holding holding, long attempt) {
     this.holding = holding;
     this.attempt = attempt;
+    this.spill = holding.spill();
     this.staging = new StagingWriter(settings, holding.stagingPrefix(), attempt);
     this.varying = new HashSet<>(holding.varying());
     RowPlan.ColumnPlan time = settings.plan().designated();
@@ -79,10 +90,11 @@ public final class HeldOutput {
             : new TimeSpan(block.oldestMicros(0, count), block.newestMicros(0, count));
     FrameHash hash = FrameHash.NONE;
     for (byte[] encoded : new HeldFrames(lane.sender()).encode(block)) {
-      HeldFrame frame = new HeldFrame(range, encoded);
-      hash = holding.hashesRows() ? hash.plus(FrameHash.of(frame.open(), varying)) : hash;
+      StoredFrame frame = StoredFrame.selfContained(encoded);
+      hash = holding.hashesRows() ? hash.plus(FrameHash.of(frame, varying)) : hash;
       bytes += encoded.length;
-      frames.add(frame);
+      var size = HeldFrame.Size.of(frame, encoded.length);
+      inMemory.add(new HeldFrame(range, times, size, encoded, /* position= */ 0));
     }
     rows += count;
     String table = Names.fold(block.table());
@@ -91,15 +103,24 @@ public final class HeldOutput {
     if (bytes <= holding.shareBytes() && rows < MarkerTables.USUAL_ROW_LIMIT) {
       return false;
     }
-    for (HeldFrame frame : frames) {
-      staging.publish(lane, frame);
+    for (HeldFrame frame : inMemory) {
+      long position = spill == null ? Spill.REFUSED : spill.put(frame.bytes());
+      if (position == Spill.ENDED) {
+        throw new InterruptedException("the write has ended");
+      } else if (position == Spill.REFUSED) {
+        spill = null;
+        staging.publish(lane, frame.rows(), StoredFrame.selfContained(frame.bytes()));
+      } else {
+        spilled.add(frame.spilledTo(position));
+      }
     }
-    frames.clear();
-    return true;
+    inMemory.clear();
+    return spill == null;
   }
 
   /** Call this once the staged frames are acknowledged. */
   public Result result(long dropped) {
+    List<HeldFrame> frames = Stream.concat(spilled.stream(), inMemory.stream()).toList();
     return new Result(
         attempt, List.copyOf(parts.values()), spellings, frames, staging.rowsByTable(), dropped);
   }

@@ -2,17 +2,24 @@ package org.questdbsf.spark.write.lane;
 
 import java.io.Serializable;
 import java.util.Set;
+import javax.annotation.Nullable;
 
 /**
  * How the tasks of one batch keep their rows for the driver's commit.
  *
- * @param shareBytes a task with more sends its rows to staging tables instead
+ * @param shareBytes a task with more sends its rows to the spill, or else to staging tables
+ * @param spill null if the write cannot use groups
  * @param stagingPrefix the start of those tables' names
  * @param hashesRows whether a later attempt must be able to recognize the rows
  * @param varying the columns that come from the clock or a random function, in lower case
  */
 public record Holding(
-    int tasks, long shareBytes, String stagingPrefix, boolean hashesRows, Set<String> varying)
+    int tasks,
+    long shareBytes,
+    @Nullable Spill spill,
+    String stagingPrefix,
+    boolean hashesRows,
+    Set<String> varying)
     implements Serializable {
   /** The attempt under which the driver stages the frames that tasks have held. */
   public static final long DRIVER = 0;

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write.lane;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,7 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.deadletter.executor.FrameDeadLetters;
 import org.questdbsf.spark.report.FrameRows;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.status.SenderState.Kind;
 import org.slf4j.Logger;
@@ -306,7 +308,11 @@ public final class LaneOpener {
             .admission(check) // a frame is sent only once the check admits it
             .budget(budget)
             .outages(outages);
-    builder.connections(shared.connections().of(settings));
+    if (settings.route() instanceof Route.Group group) { // the driver counts these connections
+      builder.scratchFolder(Path.of(group.folder()));
+    } else {
+      builder.connections(shared.connections().of(settings));
+    }
     DeadLetterSink sink = shared.deadLetters().ofLane(settings, frameRows, services.warnings());
     if (sink != null) {
       builder.deadLetters(StagingWriter.forUser(sink, frameRows));

@@ -32,15 +32,15 @@ public final class StagingWriter {
   }
 
   /** Sends a frame to its staging table through the lane, with a number for each row. */
-  public void publish(Lane lane, HeldFrame held) throws InterruptedException {
-    String staging = StagedRows.name(prefix, held.table());
-    StandIns.addStaging(staging, held.table());
-    lane.tables().declareStaging(held.rows().table(), staging, settings);
-    StoredFrame frame = held.open();
-    long before = rowsByTable.merge(held.table(), (long) frame.rows(), Long::sum) - frame.rows();
+  public void publish(Lane lane, RowRange rows, StoredFrame frame) throws InterruptedException {
+    String table = Names.fold(rows.table());
+    String staging = StagedRows.name(prefix, table);
+    StandIns.addStaging(staging, table);
+    lane.tables().declareStaging(rows.table(), staging, settings);
+    long before = rowsByTable.merge(table, (long) frame.rows(), Long::sum) - frame.rows();
     var numbers = new FrameCopy.Numbers(Numbering.COLUMN, StagedRows.number(attempt, before));
     Sender sender = lane.sender();
-    lane.frameRows().begin(sender.publishedFsn() + 1, held.rows(), sender.ackedFsn());
+    lane.frameRows().begin(sender.publishedFsn() + 1, rows, sender.ackedFsn());
     try {
       new HeldFrames(sender).publish(frame, staging, numbers);
     } finally {

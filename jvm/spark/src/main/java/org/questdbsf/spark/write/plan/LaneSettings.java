@@ -111,6 +111,7 @@ public record LaneSettings(
     // With equal options, a write in foreachBatch waits longer than another batch write.
     String kind = streaming + "|" + config.reconnectMaxDurationMillis();
     kind += times != null && times.takesExpired ? "|repeat" : "";
+    kind += route instanceof Route.Group ? route : "";
     return kind + "|" + owner + "|" + options.identity() + place + onMissing + zone + plan;
   }
 
@@ -163,6 +164,15 @@ public record LaneSettings(
    * @param segmentBytes enough for the largest frame
    */
   public LaneSettings forCommits(long segmentBytes) {
+    return ofDriver(segmentBytes, route);
+  }
+
+  /** As {@link #forCommits}, for a group whose frames wait in this folder. */
+  public LaneSettings forGroups(long segmentBytes, Path folder) {
+    return ofDriver(segmentBytes, new Route.Group(folder.toString()));
+  }
+
+  private LaneSettings ofDriver(long segmentBytes, Route own) {
     return new LaneSettings(
         (options.isSet(SfOption.SF_DIR) ? options.withoutSlots() : options)
             .with(SfOption.MAX_LANES, "4096")
@@ -176,7 +186,7 @@ public record LaneSettings(
         onMissing,
         times,
         keys,
-        route,
+        own,
         recorded,
         letters,
         enclosing,

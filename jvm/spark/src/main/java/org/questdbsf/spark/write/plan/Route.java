@@ -46,6 +46,13 @@ public sealed interface Route extends Serializable {
     VERSIONS
   }
 
+  /**
+   * The driver's own lane for a group of a large append. It stays connected until the commit.
+   *
+   * @param folder has its frames, in a temporary file
+   */
+  record Group(String folder) implements Route {}
+
   /** Whether the driver holds all rows, so that the table gets none before the commit. */
   default boolean holdsAllRows() {
     return this == Held.EXACT || this == Held.VERSIONS;

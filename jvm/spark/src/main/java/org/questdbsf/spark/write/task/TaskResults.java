@@ -111,6 +111,13 @@ public final class TaskResults implements Serializable {
     }
   }
 
+  /** On the driver, while the job runs: the held rows that Spark has accepted after so many. */
+  public List<HeldOutput.Result> heldAfter(int seen) {
+    List<Object> all = held.value();
+    return Parcel.open(
+        all.subList(Math.min(seen, all.size()), all.size()), HeldOutput.Result.class);
+  }
+
   public void forgetHeld() {
     held.reset();
   }

@@ -1,12 +1,13 @@
 package org.questdbsf.spark.write.task;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
@@ -27,6 +28,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.SfWriterFactory;
 import org.questdbsf.spark.write.commit.DriverRows;
+import org.questdbsf.spark.write.commit.LargeAppend;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.plan.LaneSettings;
@@ -46,8 +48,9 @@ public final class ExactWrite {
   private final LanePools pools;
   private final StructType schema;
   private final LaneSettings settings;
-  private final Holding holding;
-  private final List<HeldOutput.Result> results = new ArrayList<>();
+  private Holding holding;
+  private LargeAppend large;
+  private final List<HeldOutput.Result> results = new CopyOnWriteArrayList<>();
   private TaskReport report;
 
   /** Where a write goes, with the share of each task, and options in pairs. */
@@ -86,7 +89,26 @@ public final class ExactWrite {
         new StartCheck(SfOptions.of(all), schema, false, UUID.randomUUID().toString())
             .run(RUNS.incrementAndGet(), null);
     this.holding =
-        new Holding(1000, target.share, StagedRows.newPrefix(pools.clock()), true, varying);
+        new Holding(1000, target.share, null, StagedRows.newPrefix(pools.clock()), true, varying);
+  }
+
+  /** Lets the tasks spill to a folder, for at most so many groups. */
+  public ExactWrite inGroups(Path folder, int connections) {
+    String prefix = holding.stagingPrefix();
+    large = new LargeAppend(pools, settings, AppendKey.PLAIN, prefix, folder, connections);
+    holding = new Holding(1000, holding.shareBytes(), large::put, prefix, true, holding.varying());
+    return this;
+  }
+
+  /** Lets full groups leave before the commit. */
+  public ExactWrite early() {
+    large.sendEarly(seen -> results.stream().skip(seen).toList());
+    return this;
+  }
+
+  /** Ends the write as a failed job does. */
+  public void abort() {
+    large.close();
   }
 
   /** The row of a value. Equal values give identical rows. */
@@ -142,6 +164,7 @@ public final class ExactWrite {
             settings,
             holding,
             results,
+            large,
             new ConnectionBudget(ConnectionBudget.DEFAULT, 1),
             () -> {});
     ExactAppend append =
