@@ -21,6 +21,7 @@ import org.questdbsf.spark.write.SfTable;
 class ScalaFreeTest {
   private static final String SHARED =
       "scala/(Function[012]|Option|Product|Tuple2|runtime/(BoxedUnit|AbstractFunction[01])"
+          + "|PartialFunction|runtime/AbstractPartialFunction|reflect/ClassTag"
           + "|collection/(Itera(ble|tor)|immutable/(Nil|List|Map))|xml/Unparsed)\\b";
 
   @Test

@@ -165,7 +165,14 @@ public final class ExactCommit {
       pools.publisher().connect(QueryRegistry.shared()::receive);
       large.sendEarly(results::heldAfter);
     }
-    return inbox.address()::ask;
+    return new ToDriver(inbox.address());
+  }
+
+  private record ToDriver(DriverInbox.Address inbox) implements Spill {
+    @Override
+    public long put(byte[] frame) throws InterruptedException {
+      return inbox.ask(frame);
+    }
   }
 
   private String writer() {

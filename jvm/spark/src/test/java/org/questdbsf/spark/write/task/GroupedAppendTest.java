@@ -68,7 +68,7 @@ class GroupedAppendTest extends ExactFixture {
     AtomicInteger left = new AtomicInteger(times);
     relay.requests =
         text -> {
-          if (text.contains("%27grouped") && left.getAndDecrement() > 0) {
+          if (text.contains("%27grouped+") && left.getAndDecrement() > 0) {
             action.run();
           }
           return text;
