@@ -228,3 +228,12 @@ def test_each_statement_is_followed_or_rejected(spark, server, table, catalog, s
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(trial, enumerate(FOLLOWED + REJECTED)))
     assert "[VIEW_" not in "".join(re.findall("WARN.*", spark_log()))
+
+
+def test_a_large_append_beside_a_live_view_is_one_transaction(spark, server, table):
+    create_table(server, table)
+    create_view(server, f"{table}_live", table)
+    rows = spark.range(0, 1_000_001, 1, 2).selectExpr("timestamp_seconds(300000 + id / 100) ts")
+    rows.write.format("questdb-sf").mode("append").save(table, addr=server.addr, timestamp="ts")
+    assert server.sql(f"SELECT count() FROM wal_transactions('{table}')") == [[2]]
+    server.sql(f"DROP LIVE VIEW {table}_live")

@@ -231,6 +231,19 @@ final class GroupCommit {
 
   /** The error of a write that has ended with a part of its rows, or in doubt. */
   SfException partial(StoredGroups found, String why, SfException cause) {
+    if (cause != null && cause.code() == ErrorCode.TABLE_MISSING && !isInRound) {
+      return new SfException(
+          ErrorCode.OUTCOME_UNKNOWN,
+          "Table '%s' was dropped or replaced during the write's commit. The old table got %s of the %s rows, and a new one has none. %s to store them all."
+              .formatted(
+                  part.table(),
+                  found.rows(),
+                  part.rows(),
+                  key.kind() == AppendKey.Kind.SINK || key.kind() == AppendKey.Kind.FOREACH_BATCH
+                      ? "Restart the stream"
+                      : "Run the write again"),
+          cause);
+    }
     String step =
         switch (key.kind()) {
           case SINK, FOREACH_BATCH ->

@@ -24,6 +24,7 @@ final class OpenGroup {
   private int refusals;
   private long begunAt; // in milliseconds
   private boolean hasConnected; // with this sender
+  private boolean wasWhole; // on a connection of this sender
   private int attempts;
 
   // Of the last attempt; null before the first.
@@ -47,6 +48,7 @@ final class OpenGroup {
     refusals = 0;
     begunAt = nowMillis;
     hasConnected = false;
+    wasWhole = false;
     return transaction != null;
   }
 
@@ -68,7 +70,14 @@ final class OpenGroup {
   }
 
   Optional<Transaction.Turn> turn() {
-    return Optional.ofNullable(transaction).map(Transaction::turn);
+    Optional<Transaction.Turn> turn = Optional.ofNullable(transaction).map(Transaction::turn);
+    wasWhole |= turn.filter(Transaction.Turn::hasSent).isPresent();
+    return turn;
+  }
+
+  /** Whether the server has had all frames from its sender. */
+  boolean wasWhole() {
+    return wasWhole;
   }
 
   void awaitTurn(long millis) throws InterruptedException {

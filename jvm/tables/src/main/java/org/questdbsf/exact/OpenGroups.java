@@ -136,6 +136,9 @@ public final class OpenGroups implements AutoCloseable {
     Transaction.Turn turn = group.turn().filter(one -> !one.hasSent()).orElse(null);
     if (turn == null) {
       return;
+    } else if (group.wasWhole() && storedIn == null) {
+      group.close(); // without an OK, its sender would take all lost connections for one outage
+      return;
     }
     StagingSql db = new StagingSql(sql, turn.host(), timeoutMillis);
     MarkerTables markers = new MarkerTables(db);
@@ -158,6 +161,14 @@ public final class OpenGroups implements AutoCloseable {
       sentTo.putIfAbsent(group.intent().count().tableId(), group.intent());
       times = times.plus(group.intent().outline().times());
     }
+  }
+
+  /** Gives a new sender to each group whose own has outlasted its budget while the tasks ran. */
+  public void forgetOutages() {
+    open.stream()
+        .filter(group ->
+            group.failure().filter(e -> e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED).isPresent())
+        .forEach(OpenGroup::close);
   }
 
   /** Throws if a renamed table may have kept rows of a group that was rolled back. */
@@ -210,9 +221,7 @@ public final class OpenGroups implements AutoCloseable {
     var counts = StatementCount.of(sql, db.host(), List.of(table, markers.begun()));
     StatementCount now = OpenGroup.countOf(table, counts);
     if (storedIn != null && storedIn != now.tableId()) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          "another writer has dropped or replaced the table, and the stored rows went with it");
+      throw new SfException(ErrorCode.TABLE_MISSING, "the table was dropped or replaced");
     }
     long changed =
         counts.containsKey(table)

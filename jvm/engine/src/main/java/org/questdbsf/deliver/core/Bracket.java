@@ -112,6 +112,9 @@ final class Bracket {
   private void offer(Transaction.Stage reached) {
     stage = reached;
     transaction.offer(wire.link().endpoint(), reached);
+    if (reached != Transaction.Stage.CONNECTED) {
+      context.progress.progressed(); // no OK will end an earlier delay before the commit
+    }
     context.progress.wakeWaiters();
   }
 

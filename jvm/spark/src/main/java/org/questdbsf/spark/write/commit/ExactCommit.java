@@ -147,7 +147,12 @@ public final class ExactCommit {
     int writers = Math.min(tasks, budget.executors() * TaskSlots.lanes(run.options()));
     int connections = budget.forGroups(writers);
     boolean isOfOneTable = settings.plan().table() != null;
-    if (settings.route() == Route.Held.VERSIONS || !isOfOneTable || connections == 0) {
+    // Groups are late rows to each other, for which a live view may lose its history.
+    boolean hasLiveView = settings.times() != null && !settings.times().history().view().isEmpty();
+    if (settings.route() == Route.Held.VERSIONS
+        || !isOfOneTable
+        || hasLiveView
+        || connections == 0) {
       return null;
     }
     LargeAppend append =

@@ -13,9 +13,11 @@ import org.questdbsf.exact.OpenGroups;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Threads;
+import org.questdbsf.server.StagingSql;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Spill;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.slf4j.Logger;
 
@@ -28,6 +30,7 @@ public final class LargeAppend implements AutoCloseable {
   private static final long POLL_MILLIS = 10;
   private static final long RETRY_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
+  private final SqlOverHttp sql;
   private final SpillFile spill;
   private final CommitLanes lanes;
   private final DriverGroups source;
@@ -55,12 +58,8 @@ public final class LargeAppend implements AutoCloseable {
     spill = new SpillFile(folder, mostGroups * MarkerTables.USUAL_ROW_LIMIT);
     lanes = new CommitLanes(pools, settings, spill::open);
     source = new DriverGroups(lanes, spill, folder, stagingPrefix, connections);
-    groups =
-        new OpenGroups(
-            new SqlOverHttp(settings.config().connectSettings()),
-            settings.config().reconnectMaxDurationMillis(),
-            key,
-            source);
+    sql = new SqlOverHttp(settings.config().connectSettings());
+    groups = new OpenGroups(sql, settings.config().reconnectMaxDurationMillis(), key, source);
   }
 
   /**
@@ -89,15 +88,28 @@ public final class LargeAppend implements AutoCloseable {
   /** An error only ends this thread. The commit meets it again, and reports it. */
   private void fillUntilJobIsOver(IntFunction<List<HeldOutput.Result>> results) {
     try (var scope = lanes.ofWrite.options().ignoredWarnings().open()) {
+      if (!hasAllColumns()) {
+        return;
+      }
       int seen = 0;
       do {
         List<HeldOutput.Result> more = results.apply(seen);
         seen += more.size();
         source.add(more, /* areAll= */ false);
       } while (!jobIsOver.await(fillOnce(), TimeUnit.MILLISECONDS) && !groups.isGivenUp());
-    } catch (SfException | InterruptedException e) {
+    } catch (SfException | SqlFailure | InterruptedException e) {
       LOG.debug("The other groups wait for the end of the job.", e);
     }
+  }
+
+  /** A frame adds its new columns at once, and they would stay after a failed job. */
+  private boolean hasAllColumns() throws SqlFailure, InterruptedException {
+    RowPlan plan = lanes.ofWrite.plan();
+    return new StagingSql(sql, lanes.ofWrite.config().endpoints().get(0), RETRY_MILLIS)
+        .find(plan.table())
+        .filter(table ->
+            plan.inOrder().stream().allMatch(column -> table.columnType(column.name()).isPresent()))
+        .isPresent();
   }
 
   /** Returns the milliseconds until the next step. */
@@ -123,6 +135,7 @@ public final class LargeAppend implements AutoCloseable {
       thread.join();
     }
     source.add(results, /* areAll= */ true);
+    groups.forgetOutages();
   }
 
   CommitLanes lanes() {

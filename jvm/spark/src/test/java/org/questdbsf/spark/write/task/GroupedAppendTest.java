@@ -201,8 +201,10 @@ class GroupedAppendTest extends ExactFixture {
           swap();
         };
     String error = assertFails(ErrorCode.OUTCOME_UNKNOWN, append()::commit).detail();
-    assertTrue(error.contains("160 of the write's 240 rows"), error);
+    assertTrue(error.contains("old table got 160 of the 240 rows"), error);
     assertRows();
+    append().commit();
+    assertRows(ROWS);
   }
 
   @Test
