@@ -41,7 +41,8 @@ def writes(
 
     def large(suffix: str, **more: str) -> None:
         frame = spark.range(0, LARGE, 1, 1).selectExpr("timestamp_micros(id) ts")
-        frame.write.format("questdb-sf").mode("append").save(**target | more | {"table": table + suffix})
+        own = target | more | {"table": table + suffix}
+        frame.write.format("questdb-sf").mode("append").save(**own)
 
     def stream() -> None:
         feed = Feed(work / catalog, "v LONG")

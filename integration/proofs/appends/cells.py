@@ -10,7 +10,7 @@ STREAM_WAYS = ("stream", "toTable", "foreachBatch")
 SENDER = "Sender"
 
 HELD, GROUPED, STAGED, DIRECT = PATHS = ("held", "grouped", "staged", "direct")
-"""The size of the rows decides between the first two. The third may use no groups. The last has ``atomic=off``, or keys."""
+"""The rows' size decides between the first two. The third may use no groups. The last has ``atomic=off``, or keys."""
 
 NONE, EARLY_RETRY, RETRY = "none", "early_retry", "retry"
 LOST_CONNECTION = "lost_connection"

@@ -83,7 +83,11 @@ class CommitRelay(Relay):
             while True:
                 raw, text = _frame(source) if is_websocket else _head(source)
                 is_candidate = is_websocket != self._is_sql
-                if is_candidate and self._sign.search(text) and self._wanted.acquire(blocking=False):
+                if (
+                    is_candidate
+                    and self._sign.search(text)
+                    and self._wanted.acquire(blocking=False)
+                ):
                     connection.commit, self._caught = raw, connection
                     return
                 connection.server.sendall(raw)

@@ -1,8 +1,9 @@
 """Appends through faults, and compares with Spark's own Parquet output, in New York's time zone.
 
 The ways are save, insert (SQL), saveAsTable, writeTo, stream, toTable, foreachBatch and Sender. A cell's name ends with
-its path. ``held``, ``grouped`` and ``staged`` have default options and no keys, and another writer inserts identical rows
-before and during the write. ``direct`` has ``atomic=off``, and ``keys`` a table with deduplication keys. The faults are:
+its path. ``held``, ``grouped`` and ``staged`` have default options and no keys, and another writer inserts identical
+rows before and during the write. ``direct`` has ``atomic=off``, and ``keys`` a table with deduplication keys.
+The faults are:
 
   none              nothing fails
   early_retry       a task fails before it has sent a row
