@@ -237,7 +237,7 @@ class _Kills:
         """Does what a user would who knows the other writer's rows."""
         say(f"{stream.name}: {short(error[error.index('OUTCOME_UNKNOWN') :])}")
         self._verdict.add({"outcome_unknown": 1})
-        if not (stream.is_staged or may_be_inside_commit):
+        if not (stream.path == STAGED or may_be_inside_commit):
             self._verdict.fail(f"{stream.name} has failed with OUTCOME_UNKNOWN")
         for alert in stream.checkpoint.glob("questdb-sf/outcome-unknown-*.txt"):
             if stream.difference().missing:
