@@ -34,7 +34,7 @@ class ModulesTest {
       COMMON
           + "sender status reject order orphan admission check message qwp.encode slot.dir "
           + "slot.log.SegmentBudget deliver.OutageClock target.SlotTarget "
-          + "qwp.frame replay.Transaction";
+          + "qwp.frame replay.Transaction slot.io.ScratchFile";
 
   private static final String ENGINE_FOR_TABLES =
       COMMON

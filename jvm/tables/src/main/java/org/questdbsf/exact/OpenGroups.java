@@ -11,6 +11,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.replay.Transaction;
@@ -85,6 +86,16 @@ public final class OpenGroups implements AutoCloseable {
 
   public boolean isGivenUp() {
     return isGivenUp;
+  }
+
+  /** Whether a table exists and has these columns, so that no frame would change it. */
+  public boolean hasColumns(Endpoint host, String table, List<String> columns)
+      throws SqlFailure, InterruptedException {
+    return new StagingSql(sql, host, timeoutMillis)
+        .withoutRetries()
+        .find(table)
+        .filter(found -> columns.stream().allMatch(name -> found.columnType(name).isPresent()))
+        .isPresent();
   }
 
   /**

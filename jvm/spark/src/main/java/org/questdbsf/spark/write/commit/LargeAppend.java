@@ -13,7 +13,6 @@ import org.questdbsf.exact.OpenGroups;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Threads;
-import org.questdbsf.server.StagingSql;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Spill;
 import org.questdbsf.spark.write.plan.LaneSettings;
@@ -30,7 +29,6 @@ public final class LargeAppend implements AutoCloseable {
   private static final long POLL_MILLIS = 10;
   private static final long RETRY_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
-  private final SqlOverHttp sql;
   private final SpillFile spill;
   private final CommitLanes lanes;
   private final DriverGroups source;
@@ -58,7 +56,7 @@ public final class LargeAppend implements AutoCloseable {
     spill = new SpillFile(folder, mostGroups * MarkerTables.USUAL_ROW_LIMIT);
     lanes = new CommitLanes(pools, settings, spill::open);
     source = new DriverGroups(lanes, spill, folder, stagingPrefix, connections);
-    sql = new SqlOverHttp(settings.config().connectSettings());
+    var sql = new SqlOverHttp(settings.config().connectSettings());
     groups = new OpenGroups(sql, settings.config().reconnectMaxDurationMillis(), key, source);
   }
 
@@ -105,11 +103,8 @@ public final class LargeAppend implements AutoCloseable {
   /** A frame adds its new columns at once, and they would stay after a failed job. */
   private boolean hasAllColumns() throws SqlFailure, InterruptedException {
     RowPlan plan = lanes.ofWrite.plan();
-    return new StagingSql(sql, lanes.ofWrite.config().endpoints().get(0), RETRY_MILLIS)
-        .find(plan.table())
-        .filter(table ->
-            plan.inOrder().stream().allMatch(column -> table.columnType(column.name()).isPresent()))
-        .isPresent();
+    List<String> columns = plan.inOrder().stream().map(RowPlan.ColumnPlan::name).toList();
+    return groups.hasColumns(lanes.ofWrite.config().endpoints().get(0), plan.table(), columns);
   }
 
   /** Returns the milliseconds until the next step. */
