@@ -51,9 +51,11 @@ class Run(ExitStack):
         self.options, self.work = options, work
         self.verdict = Verdict()
 
-    def server(self, environment: Mapping[str, str] | None = None) -> ServerProcess:
-        """Starts the server that ``SERVER`` selects."""
-        server = servers.new_server(self.work / "server/root", environment=environment)
+    def server(
+        self, *arguments: str, environment: Mapping[str, str] | None = None, name: str = "server"
+    ) -> ServerProcess:
+        """Starts the server that ``SERVER`` selects, in the folder ``name``."""
+        server = servers.new_server(self.work / name / "root", *arguments, environment=environment)
         self.callback(server.kill)
         server.start()
         self.verdict.figures["version"] = server.version()

@@ -116,7 +116,7 @@ class Parts:
             "QDB_CAIRO_INACTIVE_READER_TTL": "5000",
             "JAVA_TOOL_OPTIONS": f"-XX:ErrorFile={run.work}/crash.log -XX:-CreateCoredumpOnCrash",
         }
-        self._server = run.server(settings)
+        self._server = run.server(environment=settings)
         self._ledger = database.RetentionLedger(self._server)
 
     def run(self, parts: list[str]) -> None:

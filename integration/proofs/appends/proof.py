@@ -3,7 +3,8 @@
 The ways are save, insert (SQL), saveAsTable, writeTo, stream, toTable, foreachBatch and Sender. A cell's name ends with
 its path. ``held``, ``grouped`` and ``staged`` have default options and no keys, and another writer inserts identical
 rows before and during the write. ``direct`` has ``atomic=off``, and ``keys`` a table with deduplication keys.
-The faults are:
+A grouped write has two groups, because its server has a low row limit. A fault of the commit strikes one of them, while
+the other commits, and while the cells beside it set their fences. The faults are:
 
   none              nothing fails
   early_retry       a task fails before it has sent a row
@@ -37,6 +38,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 from functools import cache, partial
 from itertools import product
 from pathlib import Path
@@ -53,6 +55,7 @@ from integration.proofs.verdict import Verdict
 from questdb_sf import __version__
 from questdb_sf.spark import jar_path, on_event
 from tests.harness import class_archives
+from tests.harness.database import QuestDb
 from tests.harness.jars import of_another_version
 from tests.harness.reports import REPOSITORY, say, short
 from tests.harness.spark import end_writes, shared_settings
@@ -63,6 +66,7 @@ AT_ONCE = 8
 """The cells of one fault and path. Each may keep a core waiting."""
 _WARNING_SECONDS = 20
 """The warning of a cancelled write comes after its tasks have ended."""
+_ROWS = {cells.HELD: rows.narrow, cells.GROUPED: rows.in_two_groups}
 _BUNDLE = "questdb-sf-bundle"
 _SETTINGS = {
     # Hadoop's own class forks chmod for each file.
@@ -156,8 +160,9 @@ def prove_part(run: Run) -> None:
         return "".join(one.read_text("utf-8", "replace") for one in logs if one.exists())
 
     second_host = cache(partial(_add_host, cluster, spark)) if cluster else lambda: None
+    limited = run.server("--max-uncommitted-rows", str(rows.GROUP_LIMIT), name="limited")
     setup = Setup(spark, server, run.work, log)
-    play(setup, selected(part, run.options.only), run.verdict, second_host)
+    play(setup, selected(part, run.options.only), run.verdict, second_host, limited)
 
 
 def _add_host(cluster: Standalone, spark: Any) -> None:
@@ -184,11 +189,15 @@ def play(
     chosen: Sequence[Cell],
     verdict: Verdict,
     second_host: Callable[[], None] = lambda: None,
+    limited: QuestDb | None = None,
 ) -> None:
-    """Runs the cells of each fault side by side, and judges all of them at the end."""
+    """Runs the cells of each fault side by side, and judges all of them at the end.
+
+    :param limited: the server of the grouped cells
+    """
     session = new_session(setup.spark, setup.server.addr)
     source = cache(lambda make: make(session, setup.work))
-    load = cache(partial(rows.load, session, setup.server))
+    load = cache(partial(rows.load, session))
     with ExitStack() as stack:
         stack.enter_context(_small_results(setup.spark))
         stack.enter_context(on_event(setup.spark, setup.events.append, queue=10_000))
@@ -198,11 +207,14 @@ def play(
                 began = time.monotonic()
                 if name != cells.LOST_EXECUTOR:
                     second_host()
-                usual = rows.narrow if path == cells.HELD else rows.plain
+                own = setup
+                if path == cells.GROUPED and limited:
+                    own = replace(setup, server=limited)
+                usual = _ROWS.get(path, rows.plain)
                 data = source(rows.spread if name == cells.LOST_SHUFFLE else usual)
                 if path != cells.DIRECT:
-                    load(data)
-                new = [stack.enter_context(Trial(setup, cell, data)) for cell in group]
+                    load(own.server, data)
+                new = [stack.enter_context(Trial(own, cell, data)) for cell in group]
                 with ThreadPoolExecutor(AT_ONCE) as pool:
                     list(pool.map(partial(_attempt, faults.of(name, len(new))), new))
                 trials += new

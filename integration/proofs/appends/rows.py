@@ -20,6 +20,8 @@ NOTE_BYTES = 1024
 NARROW_NOTE_BYTES = 32
 MAX_RESULT_SIZE = "2m"
 """The driver holds half of this. A task's share then has room for the narrow rows, and not for a frame of wide ones."""
+GROUP_LIMIT = 2000
+"""The ``qwp.max.uncommitted.rows`` of the grouped cells' server."""
 AFTER_A_FRAME = WIDE[1400]
 BEFORE_A_FRAME = WIDE[10]
 
@@ -88,6 +90,13 @@ def narrow(spark: Any, work: Path) -> Rows:
     return Rows(spark, work / "narrow", _PLAIN, per_batch=2, note_bytes=NARROW_NOTE_BYTES)
 
 
+def in_two_groups(spark: Any, work: Path) -> Rows:
+    """The plain rows with a longer fourth file, so that the wide rows' write exceeds :data:`GROUP_LIMIT`."""
+    last = _END + GROUP_LIMIT // 2
+    files = (*_PLAIN[:3], range(_END, last), range(last, last + 10))
+    return Rows(spark, work / "in_two_groups", files, per_batch=2)
+
+
 _SPREAD = [range(first, first + 11_000) for first in range(2000, 90_000, 11_000)]
 IN_GATHERED_BATCH = _SPREAD[4][0]
 
@@ -119,7 +128,7 @@ def path_taken(server: QuestDb, table: str) -> str:
     found = server.sql(f"SELECT stream, detail FROM {markers} WHERE table_name = '{table}'")
     if not found or any(detail.startswith("staged ") for _, detail in found):
         return STAGED
-    return GROUPED if any(stream == "groups" for stream, _ in found) else HELD
+    return GROUPED if sum(stream == "groups" for stream, _ in found) > 1 else HELD
 
 
 def stored(server: QuestDb, table: str) -> Counter[tuple[Any, ...]]:

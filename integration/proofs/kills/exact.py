@@ -5,16 +5,21 @@ micro-batches. Another writer adds copies of each micro-batch's rows. The server
 stream waits for its commit, which the server has either stored or not yet received. The server is also killed in the
 middle of the work. Each table must equal its input and the copies.
 
-Each ``OUTCOME_UNKNOWN`` is reported, and resolved through its alert file. A held write may have one only if the server
-was killed in the middle of the work, and so perhaps inside the commit.
+A grouped micro-batch has two groups, and a kill at its commit comes when the other group is stored. If the driver dies
+with one group missing, its successor must say what is stored, and continue once those rows are removed.
+
+Each other ``OUTCOME_UNKNOWN`` is reported, and resolved through its alert file. Unless a write is staged, it may have
+one only if the server was killed in the middle of the work, and so perhaps inside the commit.
 """
 
 from __future__ import annotations
 
 import os
+import re
 import signal
 from collections import Counter
 from collections.abc import Callable
+from datetime import datetime
 from itertools import product
 from pathlib import Path
 
@@ -34,6 +39,11 @@ from tests.harness.spark import WITHOUT_GROUPS, files_logged, shared_settings
 from tests.harness.waiting import eventually
 
 _HELD_ROWS, _LARGE_ROWS = 100, 4000
+_ROW_LIMIT = 3000
+"""The server's limit for one transaction, which has room for only one of a large micro-batch's two tasks."""
+_PART = re.compile(
+    r"has (\d+) of the write's \d+ rows, with timestamps from (\S+Z) to (\S+Z)\. Remove those rows"
+)
 _SETTINGS = {
     # Half of this is held, so each of two tasks keeps at most 64 KiB in memory.
     "spark.driver.maxResultSize": "256k",
@@ -56,6 +66,8 @@ class _ExactStream(Stream):
         super().__init__(work / "_".join(words), server, "ack", foreach)
         self.path, self.is_stored = path, is_stored
         self.relay = CommitRelay(server, path)
+        self.may_be_partial = False
+        """Whether the driver has died between the commits of its groups."""
         self.expected: Counter[int] = Counter()
         self._size = _HELD_ROWS if path == HELD else _LARGE_ROWS
         server.sql(
@@ -84,6 +96,13 @@ class _ExactStream(Stream):
         due = {tuple(workload.row(n).values()): copies for n, copies in self.expected.items()}
         return judge.difference(Counter(due), Counter(map(tuple, stored)))
 
+    def stored_part(self) -> list[int]:
+        """The ids of the last micro-batch that the table has, beside the other writer's copies."""
+        self.server.await_applied(self.table)
+        last = self.ids(self.files - 1)
+        query = f"SELECT id, count() FROM {self.table} WHERE id >= {last.start} ORDER BY id"
+        return [n for n, found in self.server.sql(query) if found == self.expected[n]]
+
 
 def run(proof: Run) -> None:
     kills = _Kills(proof)
@@ -101,7 +120,8 @@ def run(proof: Run) -> None:
 
 class _Kills:
     def __init__(self, proof: Run) -> None:
-        self._verdict, self._server = proof.verdict, proof.server()
+        self._verdict, self._work = proof.verdict, proof.work
+        self._server = proof.server("--max-uncommitted-rows", str(_ROW_LIMIT))
         self._streams = [
             _ExactStream(proof.work, self._server, *choices)
             for choices in product((False, True), (HELD, GROUPED, STAGED), (False, True))
@@ -112,7 +132,8 @@ class _Kills:
             proof.work, "local-cluster[2,1,1024]", True, NEW_YORK, proof.options.patience
         )
         proof.callback(self._application.kill)
-        self._verdict.add({"outcome_unknown": 0})
+        self._verdict.add({"outcome_unknown": 0, "parts_removed": 0})
+        self._verdict.at_least({"parts_removed": 2})
 
     def start(self) -> None:
         self._launch()
@@ -145,6 +166,8 @@ class _Kills:
         self._catch_commits()
         self._application.kill()
         self._killed()
+        for stream in self._streams:
+            stream.may_be_partial = stream.path == GROUPED and not stream.is_stored
         self._launch()
         self._await_batches()
         for stream in self._streams:
@@ -198,6 +221,8 @@ class _Kills:
         self._feed()
         self._await("all commits", lambda: all(one.relay.has_caught() for one in self._streams))
         for stream in self._streams:
+            if stream.path == GROUPED:
+                self._await("the other group is stored", stream.stored_part)
             if stream.is_stored:
                 stream.relay.deliver()
         self._copy(lambda stream: stream.ids(stream.files - 1))
@@ -237,11 +262,45 @@ class _Kills:
         """Does what a user would who knows the other writer's rows."""
         say(f"{stream.name}: {short(error[error.index('OUTCOME_UNKNOWN') :])}")
         self._verdict.add({"outcome_unknown": 1})
-        if not (stream.path == STAGED or may_be_inside_commit):
+        if not (stream.path == STAGED or may_be_inside_commit or stream.may_be_partial):
             self._verdict.fail(f"{stream.name} has failed with OUTCOME_UNKNOWN")
-        for alert in stream.checkpoint.glob("questdb-sf/outcome-unknown-*.txt"):
-            if stream.difference().missing:
-                alert.unlink()
-            else:
-                alert.rename(alert.with_suffix(".skip"))
+        if "Remove those rows" in error:
+            self._check_part(stream, error)
+            self._remove_last_batch(stream)
+        else:
+            for alert in stream.checkpoint.glob("questdb-sf/outcome-unknown-*.txt"):
+                if stream.difference().missing:
+                    alert.unlink()
+                else:
+                    alert.rename(alert.with_suffix(".skip"))
         self._application.start(stream)
+
+    def _check_part(self, stream: _ExactStream, error: str) -> None:
+        """The error may be vague only about a group that the server was committing when it was killed."""
+        if "To skip" in error:
+            self._verdict.fail(f"{stream.name} offers to skip a part")
+        if not stream.may_be_partial:
+            return
+        stream.may_be_partial = False
+        ids, said = stream.stored_part(), _PART.search(error)
+        due = [
+            len(ids),
+            *(datetime.fromisoformat(workload.row(n)["ts"]) for n in (ids[0], ids[-1])),
+        ]
+        if (
+            not said
+            or [int(said[1]), datetime.fromisoformat(said[2]), datetime.fromisoformat(said[3])]
+            != due
+        ):
+            self._verdict.fail(f"{stream.name} has a part of {due}, and says: {error}")
+
+    def _remove_last_batch(self, stream: _ExactStream) -> None:
+        """The other writer's copies go too, because nothing tells them from the stream's rows."""
+        last, nothing = stream.ids(stream.files - 1), self._work / "nothing.json"
+        nothing.touch()
+        self._application.write(
+            stream, [str(nothing)], "overwrite", replaceWhere=f"id >= {last.start}"
+        )
+        for number in last:
+            stream.expected[number] = 1
+        self._verdict.add({"parts_removed": 1})

@@ -144,7 +144,7 @@ def run(proof: Run, features: bool) -> None:
     """Goes through all faults. Without ``features``, the streams have no ``exactly_once`` and no plugin."""
     work, patience = proof.work / "order", proof.options.patience
     with ExitStack() as started:
-        server = proof.server({"TZ": NEW_YORK})
+        server = proof.server(environment={"TZ": NEW_YORK})
         relay = started.enter_context(Relay(server))
         relay.open()
         cluster = started.enter_context(Standalone(work / "cluster", cores=4))
