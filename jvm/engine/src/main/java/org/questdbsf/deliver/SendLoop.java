@@ -126,6 +126,9 @@ final class SendLoop {
     Event event = orNext(lastResult); // before the time is read
     for (Action action : machine.step(event, clock.nanoTime(), clock.now())) {
       try {
+        if (connection != null && !(action instanceof Action.Send)) {
+          connection.flush(); // every wait is an action, so no frame stays queued
+        }
         if (result instanceof Event.Crashed && action instanceof Action.Send send) {
           send.buffer().release();
         } else if (action instanceof Action.Fail fail) {
@@ -182,7 +185,7 @@ final class SendLoop {
   private void perform(Action action) {
     if (action instanceof Action.Send send) {
       ByteBuf bytes = ((NettyBuffer) send.buffer()).bytes;
-      connection.send(bytes.writerIndex(bytes.writerIndex() + send.length()));
+      connection.queue(bytes.writerIndex(bytes.writerIndex() + send.length()));
     } else if (action instanceof Action.Sleep sleep) {
       mailbox.sleep(
           connection == null ? Math.min(sleep.nanos(), OUTAGE_STEP_NANOS) : sleep.nanos());

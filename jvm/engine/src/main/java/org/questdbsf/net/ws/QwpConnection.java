@@ -47,6 +47,7 @@ public final class QwpConnection implements AutoCloseable {
   private volatile boolean wasReset;
   private final AtomicInteger pongs = new AtomicInteger();
   private FrameHandler handler;
+  private int queuedBytes;
 
   QwpConnection(
       Channel channel,
@@ -129,11 +130,20 @@ public final class QwpConnection implements AutoCloseable {
   }
 
   /**
-   * Queues a buffer from {@link #allocate} as one binary frame and takes ownership of it. Never
+   * Sends a buffer from {@link #allocate} as one binary frame and takes ownership of it. Never
    * blocks, so check {@link #isWritable} first. Drops the message if the connection is closing or
    * closed.
    */
   public void send(ByteBuf message) {
+    queue(message);
+    flush();
+  }
+
+  /**
+   * As {@link #send}, but a small message may wait for {@link #flush}, so that several share one
+   * write to the socket. Only one thread may send.
+   */
+  public void queue(ByteBuf message) {
     if (closing) {
       message.release();
       return;
@@ -143,7 +153,11 @@ public final class QwpConnection implements AutoCloseable {
     if (message.readableBytes() < MessageBuffers.STEP
         || channel.pipeline().get(SslHandler.class) != null) {
       ClientFrame.seal(message, mask);
-      channel.writeAndFlush(message);
+      queuedBytes += message.readableBytes();
+      channel.write(message);
+      if (queuedBytes >= MessageBuffers.STEP) {
+        flush();
+      }
       return;
     }
     // The event loop would copy the bytes off the heap too, but only when they have left the cache.
@@ -153,6 +167,14 @@ public final class QwpConnection implements AutoCloseable {
       channel.writeAndFlush(direct.retain()).addListener(written -> buffers.recycle(direct));
     } finally {
       message.release();
+    }
+  }
+
+  /** Sends the messages that {@link #queue} has kept. */
+  public void flush() {
+    if (queuedBytes > 0) {
+      queuedBytes = 0;
+      channel.flush();
     }
   }
 

@@ -41,6 +41,27 @@ class SentAndTakenTest {
     }
   }
 
+  @Test
+  void queuedMessagesLeaveInTheirOrderAtTheFlush() throws Exception {
+    try (RawServer server =
+        new RawServer(peer -> {
+          peer.upgrade();
+          for (int i = 0; i < 3; i++) {
+            assertEquals(i, peer.readFrame().payload()[0]);
+          }
+          peer.reply(RawServer.ok(2));
+          peer.readFrame();
+        })) {
+      QwpConnection c = open(server);
+      for (int i = 0; i < 3; i++) {
+        c.queue(c.allocate(1).writeByte(i));
+      }
+      c.flush();
+      assertEquals(new ServerReply.Ok(2, List.of()), events.reply());
+      c.close(0);
+    }
+  }
+
   /** What a caller sends the moment that it has the connection counts as sent. */
   @Test
   void countsTheFirstMessage() throws Exception {
