@@ -376,10 +376,7 @@ final class FramePublisher {
     oldestByTable.forEach((table, oldest) -> outbox.expect(table, last, oldest));
     for (StoredFrame frame : frames) {
       FrameCopy copy = new FrameCopy(frame, symbols.current(), frame.table(), null);
-      appendEncoded(
-          List.of(ByteBuffer.wrap(copy.message(publishedSymbols))),
-          frame.rows(),
-          copy.symbolLimit());
+      appendEncoded(copy.parts(publishedSymbols), frame.rows(), copy.symbolLimit());
     }
     if (frames.isEmpty()) {
       encoder.encodeDictionary(symbols.current(), 0, 0);

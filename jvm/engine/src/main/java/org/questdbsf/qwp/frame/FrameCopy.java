@@ -1,7 +1,8 @@
 package org.questdbsf.qwp.frame;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.util.List;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpType;
@@ -105,13 +106,21 @@ public final class FrameCopy {
 
   /** The message with this block, for a receiver that knows the ids below {@code knownSymbols}. */
   public byte[] message(int knownSymbols) {
+    ByteBuffer head = head(knownSymbols);
+    return ByteBuffer.allocate(head.remaining() + length).put(head).put(block, 0, length).array();
+  }
+
+  /** As {@link #message}, in parts that are not copied again. */
+  public List<ByteBuffer> parts(int knownSymbols) {
+    return List.of(head(knownSymbols), ByteBuffer.wrap(block, 0, length));
+  }
+
+  private ByteBuffer head(int knownSymbols) {
     MessageEncoder head = new MessageEncoder(MessageHeader.SIZE);
     head.encodeDictionary(dictionary, knownSymbols, Math.max(knownSymbols, symbolLimit));
-    byte[] message = Arrays.copyOf(head.array(), head.length() + length);
-    System.arraycopy(block, 0, message, head.length(), length);
     int lengthAt = MessageHeader.SIZE - Integer.BYTES;
-    LittleEndian.putShort(message, lengthAt - Short.BYTES, (short) 1); // the count of tables
-    LittleEndian.putInt(message, lengthAt, message.length - MessageHeader.SIZE);
-    return message;
+    LittleEndian.putShort(head.array(), lengthAt - Short.BYTES, (short) 1); // the count of tables
+    LittleEndian.putInt(head.array(), lengthAt, head.length() + length - MessageHeader.SIZE);
+    return ByteBuffer.wrap(head.array(), 0, head.length());
   }
 }

@@ -92,22 +92,44 @@ final class DriverGroups implements HeldGroups {
 
   @Override
   public Optional<Group> next(long rowLimit) {
-    long rows = 0;
-    long symbols = 0;
-    int end = cutFrames;
-    for (; end < frames.size(); end++) {
-      rows += frames.get(end).size().rows();
-      symbols += frames.get(end).size().symbols();
-      if (end > cutFrames && (rows >= rowLimit || symbols > QwpLimits.MAX_SYMBOLS)) {
-        break;
-      }
-    }
+    int end = endOfGroup(cutFrames, rowLimit);
     if (end == cutFrames || end == frames.size() && !hasAllRows) {
       return Optional.empty();
+    }
+    if (hasAllRows && end < frames.size() && endOfGroup(end, rowLimit) == frames.size()) {
+      end = Math.min(end, middleOfRest()); // so that the server takes the last two side by side
     }
     Group group = new Frames(List.copyOf(frames.subList(cutFrames, end)), ++groups);
     cutFrames = end;
     return Optional.of(group);
+  }
+
+  /** The end of the largest group that begins with a frame. */
+  private int endOfGroup(int first, long rowLimit) {
+    long rows = 0;
+    long symbols = 0;
+    for (int end = first; end < frames.size(); end++) {
+      rows += frames.get(end).size().rows();
+      symbols += frames.get(end).size().symbols();
+      if (end > first && (rows >= rowLimit || symbols > QwpLimits.MAX_SYMBOLS)) {
+        return end;
+      }
+    }
+    return frames.size();
+  }
+
+  /** The end of the first frames that have half of the rows that are not cut yet. */
+  private int middleOfRest() {
+    long rest = rowsOf(frames.subList(cutFrames, frames.size()));
+    int end = cutFrames;
+    for (long rows = 0; 2 * rows < rest; end++) {
+      rows += frames.get(end).size().rows();
+    }
+    return end;
+  }
+
+  private static long rowsOf(List<HeldFrame> some) {
+    return some.stream().mapToLong(frame -> frame.size().rows()).sum();
   }
 
   @Override
@@ -155,7 +177,7 @@ final class DriverGroups implements HeldGroups {
       this.part =
           new Part(
               own.get(0).table(),
-              own.stream().mapToLong(frame -> frame.size().rows()).sum(),
+              rowsOf(own),
               FrameHash.NONE,
               own.stream().map(HeldFrame::times).reduce(TimeSpan.NONE, TimeSpan::plus));
     }

@@ -87,7 +87,7 @@ public final class DriverRows implements HeldRows, AutoCloseable {
 
   @Override
   public boolean fitTransaction() {
-    return results.stream().allMatch(HeldOutput.Result::isInMemory)
+    return results.stream().allMatch(task -> task.fits(holding))
         && parts.stream().allMatch(part -> part.rows() < MarkerTables.USUAL_ROW_LIMIT)
         && held.stream().mapToLong(frame -> frame.size().symbols()).sum() <= QwpLimits.MAX_SYMBOLS;
   }

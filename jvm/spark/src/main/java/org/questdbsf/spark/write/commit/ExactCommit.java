@@ -168,7 +168,7 @@ public final class ExactCommit {
     // A group would create an unknown table, and be sent in vain for a repeated write.
     if (settings.route() == Route.Held.EXACT && !history.mayHave(key)) {
       pools.publisher().connect(QueryRegistry.shared()::receive);
-      large.sendEarly(results::heldAfter);
+      large.sendEarly(tasks, results::heldAfter);
     }
     return new ToDriver(inbox.address());
   }
@@ -309,7 +309,7 @@ public final class ExactCommit {
     // A write with replicated acknowledgements cannot be staged, so its share must not shrink.
     if (key.stream() != null && ExactWrites.durability(run.options()) != Durability.REPLICATED) {
       long largest = held.stream().mapToLong(HeldOutput.Result::bytes).max().orElse(0);
-      boolean fitted = held.stream().allMatch(HeldOutput.Result::isInMemory);
+      boolean fitted = held.stream().allMatch(task -> task.fits(holding));
       HeldMemory.shared()
           .needed(writer(), fitted ? OptionalLong.of(largest * held.size()) : OptionalLong.empty());
     }

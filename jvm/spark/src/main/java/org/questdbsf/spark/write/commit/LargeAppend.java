@@ -37,6 +37,7 @@ public final class LargeAppend implements AutoCloseable {
 
   // Guarded by this. Only the thread uses the groups until it has ended.
   private IntFunction<List<HeldOutput.Result>> accepted; // null if no thread is to start
+  private volatile int tasks;
   private Thread early; // null unless it has started
 
   /**
@@ -61,18 +62,22 @@ public final class LargeAppend implements AutoCloseable {
   }
 
   /**
-   * Lets full groups go to the server while later tasks run, from the first spilled frame on.
+   * Lets full groups go to the server while later tasks run, once the spill could fill one.
    *
    * @param results gives the results that Spark has accepted after so many others
    */
-  public synchronized void sendEarly(IntFunction<List<HeldOutput.Result>> results) {
+  public synchronized void sendEarly(int count, IntFunction<List<HeldOutput.Result>> results) {
+    tasks = count;
     accepted = results;
   }
 
   /** As {@link Spill#put}. Any thread. */
   public long put(byte[] frame) {
-    startEarly();
-    return spill.put(frame);
+    long position = spill.put(frame);
+    if (spill.rows() >= MarkerTables.USUAL_ROW_LIMIT) {
+      startEarly();
+    }
+    return position;
   }
 
   private synchronized void startEarly() {
@@ -93,7 +98,7 @@ public final class LargeAppend implements AutoCloseable {
       do {
         List<HeldOutput.Result> more = results.apply(seen);
         seen += more.size();
-        source.add(more, /* areAll= */ false);
+        source.add(more, /* areAll= */ seen == tasks);
       } while (!jobIsOver.await(fillOnce(), TimeUnit.MILLISECONDS) && !groups.isGivenUp());
     } catch (SfException | SqlFailure | InterruptedException e) {
       LOG.debug("The other groups wait for the end of the job.", e);

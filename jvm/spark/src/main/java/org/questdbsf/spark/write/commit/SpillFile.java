@@ -56,6 +56,11 @@ final class SpillFile implements AutoCloseable {
     return Spill.REFUSED;
   }
 
+  /** How many rows it was offered. */
+  synchronized long rows() {
+    return rows;
+  }
+
   private long freeBytes() {
     return folder.toFile().getUsableSpace();
   }

@@ -1,12 +1,14 @@
 package org.questdbsf.spark.write.lane;
 
 import java.io.Serializable;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.questdbsf.exact.MarkerTables;
@@ -22,11 +24,14 @@ import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.RowPlan;
 
 /**
- * The rows that one task attempt leaves to the driver. It keeps their frames in memory until they
- * exceed its share. It then sends them all to the driver's disk, or, if the driver refuses them, to
- * staging tables. Not thread-safe.
+ * The rows that one task attempt leaves to the driver. A few frames return with its result, and
+ * more go to the driver's disk. If the driver refuses them, they stay in memory up to the task's
+ * share, and go to staging tables beyond it. Not thread-safe.
  */
 public final class HeldOutput {
+  /** Spark copies a larger result many times, and sends it only after the task has ended. */
+  private static final long MOST_RESULT_BYTES = 512 << 10;
+
   /**
    * What the driver gets.
    *
@@ -48,16 +53,16 @@ public final class HeldOutput {
       return frames.stream().mapToLong(frame -> frame.size().bytes()).sum();
     }
 
-    /** Whether the task has kept within its share. */
-    public boolean isInMemory() {
-      return staged.isEmpty() && frames.stream().noneMatch(HeldFrame::isSpilled);
+    /** Whether the driver may keep all of the task's rows in memory. */
+    public boolean fits(Holding holding) {
+      return staged.isEmpty() && bytes() <= holding.shareBytes();
     }
   }
 
   private final Holding holding;
   private final long attempt;
   private final StagingWriter staging;
-  private final List<HeldFrame> inMemory = new ArrayList<>();
+  private final Queue<HeldFrame> inMemory = new ArrayDeque<>();
   private final List<HeldFrame> spilled = new ArrayList<>();
   private final Map<String, Part> parts = new LinkedHashMap<>();
   private final Map<String, String> spellings = new HashMap<>();
@@ -100,22 +105,31 @@ public final class HeldOutput {
     String table = Names.fold(block.table());
     spellings.putIfAbsent(table, block.table());
     parts.merge(table, new Part(table, count, hash, times), Part::plus);
-    if (bytes <= holding.shareBytes() && rows < MarkerTables.USUAL_ROW_LIMIT) {
+    boolean fits = bytes <= holding.shareBytes() && rows < MarkerTables.USUAL_ROW_LIMIT;
+    if (!fits || bytes > MOST_RESULT_BYTES) {
+      spillAll();
+    }
+    if (fits || inMemory.isEmpty()) {
       return false;
     }
-    for (HeldFrame frame : inMemory) {
-      long position = spill == null ? Spill.REFUSED : spill.put(frame.bytes());
+    while (!inMemory.isEmpty()) {
+      HeldFrame frame = inMemory.remove();
+      staging.publish(lane, frame.rows(), StoredFrame.selfContained(frame.bytes()));
+    }
+    return true;
+  }
+
+  private void spillAll() throws InterruptedException {
+    while (spill != null && !inMemory.isEmpty()) {
+      long position = spill.put(inMemory.element().bytes());
       if (position == Spill.ENDED) {
         throw new InterruptedException("the write has ended");
       } else if (position == Spill.REFUSED) {
         spill = null;
-        staging.publish(lane, frame.rows(), StoredFrame.selfContained(frame.bytes()));
       } else {
-        spilled.add(frame.spilledTo(position));
+        spilled.add(inMemory.remove().spilledTo(position));
       }
     }
-    inMemory.clear();
-    return spill == null;
   }
 
   /** Call this once the staged frames are acknowledged. */

@@ -7,7 +7,7 @@ import javax.annotation.Nullable;
 /**
  * How the tasks of one batch keep their rows for the driver's commit.
  *
- * @param shareBytes a task with more sends its rows to the spill, or else to staging tables
+ * @param shareBytes how much of a task's rows the driver may keep in memory
  * @param spill null if the write cannot use groups
  * @param stagingPrefix the start of those tables' names
  * @param hashesRows whether a later attempt must be able to recognize the rows

@@ -2,7 +2,7 @@ package org.questdbsf.spark.write.lane;
 
 import java.io.Serializable;
 
-/** A task's way to the driver's disk, for frames that exceed its share of the driver's memory. */
+/** A task's way to the driver's disk, for frames that are too many for its result. */
 @FunctionalInterface
 public interface Spill extends Serializable {
   /** The driver has no room for this frame, nor for any later one. */

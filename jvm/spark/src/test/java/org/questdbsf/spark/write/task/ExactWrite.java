@@ -29,6 +29,7 @@ import org.questdbsf.spark.wiring.Features;
 import org.questdbsf.spark.write.SfWriterFactory;
 import org.questdbsf.spark.write.commit.DriverRows;
 import org.questdbsf.spark.write.commit.LargeAppend;
+import org.questdbsf.spark.write.lane.HeldFrame;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.plan.LaneSettings;
@@ -102,8 +103,12 @@ public final class ExactWrite {
 
   /** Lets full groups leave before the commit. */
   public ExactWrite early() {
-    large.sendEarly(seen -> results.stream().skip(seen).toList());
+    large.sendEarly(holding.tasks(), seen -> results.stream().skip(seen).toList());
     return this;
+  }
+
+  boolean hasSpilled() {
+    return results.stream().flatMap(task -> task.frames().stream()).anyMatch(HeldFrame::isSpilled);
   }
 
   /** Ends the write as a failed job does. */

@@ -111,6 +111,29 @@ class GroupedAppendTest extends ExactFixture {
   }
 
   @Test
+  void theLastTwoGroupsShareTheirRows() throws Exception {
+    relay.faults.add(Fault.DROP);
+    relay.meanwhile = () -> server.awaitRows(table, 60);
+    grouped(SPILLED, 10).task(values(0, 120)).commit();
+    assertRows(values(0, 120));
+    assertEquals(2, transactions());
+  }
+
+  /** Its frames are too many for a task's result, but fit the driver's memory. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aMediumAppendIsOneTransaction(boolean hasDisk) throws Exception {
+    server.script().maxUncommittedRows(1_000_000);
+    ExactWrite write = write(HELD).inGroups(hasDisk ? folder : folder.resolve("missing"), 10);
+    write.task(values(0, 40_000));
+    assertEquals(hasDisk, write.hasSpilled());
+    assertEquals(List.of(), temporaryTables(""));
+    write.commit();
+    assertRows(values(0, 40_000));
+    assertEquals(1, transactions());
+  }
+
+  @Test
   void anInterruptBetweenTheCommitsLetsTheOthersFollow() throws Exception {
     Thread writer = Thread.currentThread();
     relay.faults.add(Fault.DROP);
