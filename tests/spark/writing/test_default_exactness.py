@@ -44,10 +44,11 @@ def stored(server, table):
 
 
 @pytest.mark.oldest_spark
-@pytest.mark.parametrize("way", ["sink", "foreachBatch"])
+@pytest.mark.parametrize("way", ["sink", "foreachBatch", "atomic"])
 def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_path, way):
     feed = Feed(tmp_path / "in", "second LONG, v LONG")
     slots = {"sf_dir": str(tmp_path / "sf"), "commit_on": "ack", "sender_id": "pasted"}
+    more = {"atomic": "on"} if way == "atomic" else slots
 
     def run():
         feed.add({"second": second, "v": value} for second, value in ROWS)
@@ -55,7 +56,7 @@ def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_pa
         if way == "sink":
             writer = writer.format("questdb-sf").options(**options)
         else:
-            writer = writer.foreachBatch(lambda batch, _: append(batch, **options, **slots))
+            writer = writer.foreachBatch(lambda batch, _: append(batch, **options, **more))
         finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "ck")))
 
     run()
@@ -72,7 +73,12 @@ def test_a_version_makes_an_append_idempotent(spark, server, table, options):
         append(frame.coalesce(partitions), txnAppId=table, txnVersion=version, **options)
     with pytest.raises(Exception, match=r"CONFIG_CONFLICT.*txnVersion=7"):
         append(frame.limit(1), txnAppId=table, txnVersion=7, **options)
-    assert stored(server, table) == Counter(2 * ROWS)
+    options |= {"txnAppId": table, "atomic": "on"}
+    with pytest.raises(Exception, match=r"LIMIT_EXCEEDED.*atomic_max_bytes"):
+        append(frame, txnVersion=9, atomic_max_bytes=1, **options)
+    for version in (8, 9, 9):
+        append(frame, txnVersion=version, **options)
+    assert stored(server, table) == Counter(3 * ROWS)
 
 
 @pytest.mark.oldest_spark
@@ -129,6 +135,9 @@ def test_a_large_append_is_all_or_nothing(spark, server, table, options):
     server.assert_count(table, rows)
     assert server.sql("SELECT table_name FROM tables() WHERE table_name LIKE '%_append_%'") == []
     assert server.sql(f"SELECT count() FROM wal_transactions('{table}')") == [[2]]
+    append(frame, txnAppId=table, txnVersion=1, atomic="on", **options)
+    server.assert_count(table, 2 * rows)
+    assert server.sql(f"SELECT count() FROM wal_transactions('{table}')") == [[3]]
 
 
 @pytest.mark.parametrize("keys", ["", "DEDUP UPSERT KEYS(ts)"])

@@ -36,6 +36,17 @@ public final class ExactWrites {
     return Optional.of(SfOption.ATOMIC).filter(options::isSet).map(SfOption::key);
   }
 
+  /**
+   * The options of an append to a table without keys. Only markers recognize a repeated write, so
+   * one that has an identity is committed as a default append even with {@code atomic=on}. The
+   * caller must keep it in one transaction.
+   */
+  public static SfOptions keepingMarkers(SfOptions options, boolean isInStream) {
+    return options.on(SfOption.ATOMIC) && (isInStream || options.isSet(SfOption.TXN_VERSION))
+        ? options.without(SfOption.ATOMIC).without(SfOption.LINGER_MILLIS)
+        : options;
+  }
+
   /** Whether the options ask for deduplication keys, which counts if a table is unknown. */
   public static boolean expectKeys(SfOptions options) {
     return options.on(SfOption.EXACTLY_ONCE)

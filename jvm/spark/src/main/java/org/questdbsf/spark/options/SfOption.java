@@ -316,8 +316,8 @@ public enum SfOption implements Option {
       in(WRITE, MERGE, REPAIR),
       "By default, an append to a table without deduplication keys is committed by the driver, and"
           + " is exactly once. With off, tasks write to the table directly, so a retry can"
-          + " duplicate rows. With on, a batch append goes through a staging table, also if the"
-          + " table has keys; on cannot be combined with sf_dir or table_column."),
+          + " duplicate rows. With on, a batch append is one transaction, also if it is large or"
+          + " the table has keys; on cannot be combined with sf_dir or table_column."),
   TXN_APP_ID(
       of(STRING),
       null,

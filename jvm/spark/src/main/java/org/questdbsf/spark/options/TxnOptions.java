@@ -67,7 +67,7 @@ public final class TxnOptions {
     }
     if (hasVersion) {
       version(options);
-      ExactWrites.obstacle(options)
+      ExactWrites.obstacle(ExactWrites.keepingMarkers(options, /* isInStream= */ false))
           .ifPresent(setting -> {
             throw OptionRules.conflict(
                 "txnAppId and txnVersion cannot be used with %s; remove that option.%s"

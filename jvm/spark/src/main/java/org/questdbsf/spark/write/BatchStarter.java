@@ -39,12 +39,14 @@ record BatchStarter(
     final RowIdClaims claims = registry.batchWriteBegins(request.context());
     checkSaveMode(options);
     StartCheck check = new StartCheck(options, request.schema(), false, request.queryId());
-    if (request.isStaged()) {
+    boolean appends = !replaces(); // ask now, because the checks stage an atomic append
+    if (request.isStaged() && appends) {
+      check.forAtomicAppend();
+    } else if (request.isStaged()) {
       check.forStagedWrite();
     } else if (loadedAt != null) {
       check.asOf(loadedAt);
     }
-    boolean appends = !replaces(); // ask now, because the checks stage an atomic append
     Optional<StreamingQuery> stream =
         appends ? MicroBatches.streamAt(MicroBatches.owningBatch()) : Optional.empty();
     check.alsoCheck(

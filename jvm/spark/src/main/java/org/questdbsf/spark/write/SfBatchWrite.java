@@ -75,6 +75,11 @@ final class SfBatchWrite implements BatchWrite {
     this.exact = new ExactCommit(session.sparkContext(), features.pools(), run, results, varying);
   }
 
+  /** See {@link ExactCommit#inOneTransaction}. */
+  void inOneTransaction() {
+    exact.inOneTransaction();
+  }
+
   /** Called once, after the jobs that the rows depend on and before the first task. */
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
@@ -142,7 +147,7 @@ final class SfBatchWrite implements BatchWrite {
       if (staged == null) {
         job.commitHeld(() -> {
           SplitAppend.rejectIfSplit(run, messages);
-          exact.commit(TaskCommits.mayHaveOtherAttempts(messages));
+          exact.commit(messages);
         });
         StagedRun.afterCommit(() -> {
           review(messages, run.options().target());

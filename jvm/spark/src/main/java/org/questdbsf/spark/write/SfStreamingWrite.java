@@ -91,7 +91,7 @@ record SfStreamingWrite(
     BadMessages.refuseIfMost(run.settings(), messages);
     features.observer().tasksCommitted(run, messages);
     TaskCommits.settle(run, messages);
-    exact.commit(TaskCommits.mayHaveOtherAttempts(messages));
+    exact.commit(messages);
     TaskCommits.removeRepeatedLetters(run.settings(), epochId, messages, Set.of());
     StagedRun.afterCommit(() -> committed(messages));
   }

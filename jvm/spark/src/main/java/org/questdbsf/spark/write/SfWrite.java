@@ -8,6 +8,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.staged.StagedRun;
@@ -89,6 +90,9 @@ public final class SfWrite implements SinkWrite {
                       .map(plan -> plan.varying(request.schema()))
                       .orElse(Set.of()),
               afterCommit);
+      if (request.options().on(SfOption.ATOMIC)) {
+        batch.inOneTransaction();
+      }
     }
     return batch;
   }

@@ -45,8 +45,7 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
       if (context.isLocal()) {
         request.features().pools().logs().prepare(request.options());
       }
-      boolean isStaged = request.isStaged() || checked.omitted().isPresent();
-      return isStaged ? staging.stage(checked) : checked;
+      return request.isStaged(checked) ? staging.stage(checked) : checked;
     } catch (InterruptedException e) {
       staging.close();
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));

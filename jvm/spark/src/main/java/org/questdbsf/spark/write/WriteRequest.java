@@ -32,8 +32,15 @@ record WriteRequest(
     return replaced != null;
   }
 
-  /** Whether the rows go through a staging table. */
+  /** Whether it may need a staging table of its own, as far as the user's options show. */
   boolean isStaged() {
     return overwrites() || options().on(SfOption.ATOMIC);
+  }
+
+  /** Whether it needs one, after the checks. */
+  boolean isStaged(Checked checked) {
+    return overwrites()
+        || checked.settings().options().on(SfOption.ATOMIC)
+        || checked.omitted().isPresent();
   }
 }

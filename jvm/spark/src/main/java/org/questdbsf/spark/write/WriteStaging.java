@@ -54,6 +54,9 @@ final class WriteStaging {
         if (!request.overwrites()) {
           CopiedIds.check(request, checked.settings());
         }
+        if (!request.isStaged(checked)) {
+          return checked;
+        }
       }
       prepare(checked.settings());
     }
@@ -66,9 +69,11 @@ final class WriteStaging {
   /** Waits for the server, and repeats the checks. */
   private Checked checkWithServer(LaneSettings first) throws InterruptedException {
     stagedWrite(first, new Replaced.None()).prepare();
-    return fallback.run(
-        new StartCheck(request.options(), fallback.written(), false, request.queryId()),
-        first.run());
+    var check = new StartCheck(request.options(), fallback.written(), false, request.queryId());
+    if (!request.overwrites()) {
+      check.forAtomicAppend();
+    }
+    return fallback.run(check, first.run());
   }
 
   private void prepare(LaneSettings settings) throws InterruptedException {

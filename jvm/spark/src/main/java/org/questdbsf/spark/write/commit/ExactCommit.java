@@ -44,6 +44,7 @@ import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.plan.TaskSlots;
 import org.questdbsf.spark.write.pool.LanePools;
+import org.questdbsf.spark.write.task.SfCommitMessage;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.slf4j.Logger;
 
@@ -71,6 +72,7 @@ public final class ExactCommit {
   private LargeAppend large; // null unless the write may use groups
   private DriverInbox inbox; // null unless its tasks may spill
 
+  private boolean isAtomic;
   private long reservedBytes;
   private long heldRows;
   private Optional<IdleJob> job; // null until the commit takes a while
@@ -88,6 +90,11 @@ public final class ExactCommit {
     this.pools = pools;
     this.run = run;
     this.results = results;
+  }
+
+  /** For {@code atomic=on}: the write uses no groups, and is limited in size. */
+  public void inOneTransaction() {
+    isAtomic = true;
   }
 
   /** Identifies the write. Call this before any wait, so that a checkpoint knows this release. */
@@ -150,6 +157,7 @@ public final class ExactCommit {
     // Groups are late rows to each other, for which a live view may lose its history.
     boolean hasLiveView = settings.times() != null && !settings.times().history().view().isEmpty();
     if (settings.route() == Route.Held.VERSIONS
+        || isAtomic
         || !isOfOneTable
         || hasLiveView
         || connections == 0) {
@@ -184,12 +192,8 @@ public final class ExactCommit {
     return run.shownAs() + " " + run.options().target();
   }
 
-  /**
-   * Stores the held rows. Call it only when all tasks have committed.
-   *
-   * @param hadRetries whether an attempt that does not count may have created a staging table
-   */
-  public void commit(boolean hadRetries) {
+  /** Stores the held rows. Call it only when all tasks have committed. */
+  public void commit(List<SfCommitMessage> messages) {
     if (holding == null) {
       return;
     }
@@ -202,9 +206,13 @@ public final class ExactCommit {
     }
     heldRows = held.stream().flatMap(task -> task.parts().stream()).mapToLong(Part::rows).sum();
     try {
+      if (isAtomic) {
+        long maxBytes = run.options().number(SfOption.ATOMIC_MAX_BYTES).orElseThrow();
+        Route.checkSize(TaskCommits.sent(messages).bytes(), maxBytes);
+      }
       noteNeed(held);
       if (held.stream().anyMatch(task -> !task.parts().isEmpty())) {
-        commit(held, hadRetries);
+        commit(held, TaskCommits.mayHaveOtherAttempts(messages));
       }
     } catch (SfException e) {
       throw SinkException.of(e);

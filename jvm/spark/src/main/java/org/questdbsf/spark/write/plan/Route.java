@@ -70,15 +70,19 @@ public sealed interface Route extends Serializable {
   record Staged(
       Numbering numbering, long maxBytes, String ttl, boolean appends, boolean comparesKeys)
       implements Route {
-    /** Throws LIMIT_EXCEEDED if a task, or all of them, have sent too much. */
     public void checkSize(long bytes) {
-      if (bytes > maxBytes) {
-        throw new SfException(
-                ErrorCode.LIMIT_EXCEEDED,
-                "the rows have more than atomic_max_bytes=%s bytes, so the table is unchanged. Write fewer at once, or raise the limit if the server has the memory."
-                    .formatted(maxBytes))
-            .with(Reason.OVER_ATOMIC_LIMIT);
-      }
+      Route.checkSize(bytes, maxBytes);
+    }
+  }
+
+  /** Throws LIMIT_EXCEEDED if a task of an atomic append, or all of them, have sent too much. */
+  static void checkSize(long bytes, long maxBytes) {
+    if (bytes > maxBytes) {
+      throw new SfException(
+              ErrorCode.LIMIT_EXCEEDED,
+              "the rows have more than atomic_max_bytes=%s bytes, so the table is unchanged. Write fewer at once, or raise the limit if the server has the memory."
+                  .formatted(maxBytes))
+          .with(Reason.OVER_ATOMIC_LIMIT);
     }
   }
 }

@@ -73,6 +73,7 @@ public final class StartCheck {
   private SenderConfig config;
   @Nullable private TableDescription live; // the table before any creation
   private boolean staged;
+  private boolean isAtomicAppend;
   private boolean mayHaveExpired;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
@@ -233,6 +234,10 @@ public final class StartCheck {
     if (appends && !streaming) {
       options = TxnOptions.ofAppend(options, facts().hasKeys(), Sessions::setting);
     }
+    if (isAtomicAppend && answers && !facts().hasKeys()) {
+      options = ExactWrites.keepingMarkers(options, /* isInStream= */ enclosing != null);
+      staged = options.on(SfOption.ATOMIC);
+    }
     List<String> keys = live == null ? null : live.dedupKeys();
     SparkRules.duplicatesWarning(options, stream, keys).ifPresent(warnings::add);
     if (streaming && reach == Reach.CREATE) {
@@ -343,6 +348,12 @@ public final class StartCheck {
   /** Makes these the checks of a staged write. */
   public void forStagedWrite() {
     staged = true;
+  }
+
+  /** Makes these the checks of an append with {@code atomic=on}, which may not need staging. */
+  public void forAtomicAppend() {
+    staged = true;
+    isAtomicAppend = true;
   }
 
   private String senderId() {
