@@ -46,6 +46,11 @@ BARS = {
     for bar in (
         Bar("default_vs_jdbc", "A default write, against JDBC", 7),
         Bar("default_vs_java", "A default write, against the Java client", 2),
+        Bar("overlap_vs_java", "The same from tasks that overlap in time", 1.5),
+        Bar("shuffle_vs_java", "The same with shuffled rows", 1.5),
+        Bar("large_vs_java", "Ten million rows, against the Java client", 2),
+        Bar("large_overlap_vs_java", "The same from tasks that overlap in time", 1.5),
+        Bar("large_shuffle_vs_java", "The same with shuffled rows", 1.5),
         Bar("default_vs_released", "A default write, against the Python client", 1.2),
         Bar("database_vs_java", "A write with atomic=off, against the Java client", 2),
         Bar("database_vs_released", "A write with atomic=off, against the Python client", 1.2),
@@ -96,7 +101,7 @@ BARS = {
             "exact_large_vs_direct", "A micro-batch of 100,000 rows, against atomic=off", 1.1, "ms"
         ),
         Bar("exact_tasks_vs_direct", "A micro-batch from 200 tasks, against atomic=off", 1, "ms"),
-        Bar("exact_bulk_vs_direct", "A write of five million rows, against atomic=off", 1.7, "ms"),
+        Bar("exact_bulk_vs_direct", "A write of five million rows, against atomic=off", 1, "ms"),
         Bar("server_cpu_200_vs_2", "The server's CPU for 200 small tasks, against two", 2, CPU),
         Bar("server_cpu_32_vs_2", "The server's CPU for 32 large tasks, against two", 1.2, CPU),
         Bar("spark_cpu_vs_server", "Spark's CPU for those 32 tasks, against the server's", 2, CPU),

@@ -214,6 +214,29 @@ def default(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     return _to_database(rig, with_defaults, "default", keys)
 
 
+ORDERS: dict[str, tuple[int, Callable[[int], Any]]] = {
+    "overlap_vs_java": (1, source.overlapping),
+    "shuffle_vs_java": (1, source.shuffled),
+    "large_vs_java": (10, source.trades),
+    "large_overlap_vs_java": (10, source.overlapping),
+    "large_shuffle_vs_java": (10, source.shuffled),
+}
+"""The size in multiples of :func:`default`, and the rows."""
+
+
+def orders(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """As :func:`default`, with rows that are out of order, or ten times as many."""
+    results = {}
+    for key in keys:
+        times, rows = ORDERS[key]
+        data = Source.of(rows(times * rig.effort.rows // 4), rig.work / key)
+        frame = rig.spark.read.parquet(str(data.directory))
+        sink = partial(visible, rig, "sink", with_defaults, frame, data)
+        java = partial(visible, rig, "java", with_java, frame, data)
+        results |= _compare(rig, sink, {key: java}, keys, new_jvm=False)
+    return results
+
+
 def _fill(rig: Rig, table: str, first: str, days: int, each: int) -> None:
     """Gives a table so many rows for each of some days, and a catalog of its own name."""
     server = rig.database

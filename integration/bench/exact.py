@@ -94,7 +94,7 @@ def micro_batches(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
 
 
 def bulk(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Five million rows, which are staged."""
+    """Five million rows, which go in groups."""
     data, key = rig.trades(rig.effort.rows * 5 // 4), "exact_bulk_vs_direct"
     frame = rig.spark.read.parquet(str(data.directory))
     writes = {"default": batches.with_defaults, "direct": batches.with_sink}

@@ -58,6 +58,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     # The database starts last, because even an idle one takes CPU.
     batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
     batches.default: ("default_vs_jdbc", "default_vs_java", "default_vs_released"),
+    batches.orders: tuple(batches.ORDERS),
     batches.replace: ("replace_100_vs_10", "replace_vs_append"),
     batches.rerun: ("replace_keys_vs_append", "replace_local_vs_append"),
     merges.merge: merges.KEYS,

@@ -49,6 +49,16 @@ def trades(rows: int, symbols: int = FEW_SYMBOLS, first: int = 0) -> pa.Table:
     )
 
 
+def overlapping(rows: int) -> pa.Table:
+    """As :func:`trades`, but the rows of each task span the whole time."""
+    return trades(rows).take(np.argsort(np.arange(rows) % TASKS, kind="stable"))
+
+
+def shuffled(rows: int) -> pa.Table:
+    """As :func:`trades`, in a random order."""
+    return trades(rows).take(np.random.default_rng(1).permutation(rows))
+
+
 def whole_day(rows: int, hours_ahead: int = 0) -> pa.Table:
     """As :func:`trades`, spread evenly over the day in a time zone that is so far ahead of UTC."""
     micros = _START_MICROS - hours_ahead * 3_600_000_000 + np.arange(rows) * (DAY_MICROS // rows)

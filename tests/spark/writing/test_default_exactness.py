@@ -67,6 +67,34 @@ def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_pa
     assert server.sql("SELECT table_name FROM tables() WHERE table_name LIKE '%fenced%'") == []
 
 
+def test_a_stream_connects_before_its_next_commit(spark, server, table, options, tmp_path):
+    feed = Feed(tmp_path / "in", "second LONG, v LONG")
+    writer = feed.stream(spark).selectExpr(*COLUMNS).writeStream.format("questdb-sf")
+    with Gateway(server) as gateway:
+
+        def connections():
+            return sum(request.startswith("GET /write") for request in gateway.requests)
+
+        at_frames = []
+
+        def note(data):
+            if data.startswith(b"\x82"):
+                at_frames.append(connections())
+            return data
+
+        gateway.before = note
+        writer.options(**options | {"addr": gateway.addr})
+        query = writer.start(checkpointLocation=str(tmp_path / "ck"))
+        for second in (1, 2):
+            ahead = connections()
+            feed.add([{"second": second, "v": 1}])
+            query.processAllAvailable()
+            eventually("the next connection", lambda: connections() > at_frames[-1])
+        query.stop()
+    assert at_frames[-1] == ahead
+    assert stored(server, table) == {(1, 1): 1, (2, 1): 1}
+
+
 def test_a_version_makes_an_append_idempotent(spark, server, table, options):
     frame = spark.createDataFrame(ROWS, "second LONG, v LONG").selectExpr(*COLUMNS)
     for partitions, version in ((1, 7), (2, 7), (1, 8)):

@@ -306,8 +306,8 @@ class OptionFields:
     atomic: bool | None = None
     """By default, an append to a table without deduplication keys is committed by the driver,
     and is exactly once. With off, tasks write to the table directly, so a retry can duplicate
-    rows. With on, a batch append goes through a staging table, also if the table has keys; on
-    cannot be combined with sf_dir or table_column.
+    rows. With on, a batch append is one transaction, also if it is large or the table has keys;
+    on cannot be combined with sf_dir or table_column.
     """
 
     txn_app_id: str | None = None

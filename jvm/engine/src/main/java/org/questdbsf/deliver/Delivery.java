@@ -472,6 +472,11 @@ public final class Delivery implements AutoCloseable {
         .await(() -> ring.ackedFsn() >= transaction.last() || transaction.turn() != null, nanos);
   }
 
+  /** Opens the connection for the next transaction in the background. */
+  public void connectAhead() {
+    loop.renew();
+  }
+
   /** Makes a transaction of the next frames. All earlier ones must be acknowledged. */
   public Transaction beginTransaction(int frames) {
     var begun = new Transaction(outbox.nextFsn(), outbox.nextFsn() + frames - 1, loop::wake);

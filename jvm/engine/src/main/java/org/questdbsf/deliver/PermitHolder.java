@@ -104,6 +104,11 @@ final class PermitHolder implements ConnectionPermits.Holder {
     return outage;
   }
 
+  /** Lets the loop connect again without frames, as a new one does. */
+  void takeNextEarly() {
+    first = true;
+  }
+
   private boolean awaitPermit(boolean failing) throws InterruptedException {
     noteTable();
     long connections = permits.connections();

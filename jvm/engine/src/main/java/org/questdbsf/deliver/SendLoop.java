@@ -67,6 +67,7 @@ final class SendLoop {
   private final Connector connector;
   private final LookupRunner lookups;
   private final Thread thread;
+  private volatile boolean renews;
 
   private QwpConnection connection; // null between connections
   private int dials; // the number of the last one is that of its connection
@@ -171,6 +172,12 @@ final class SendLoop {
     noProgress.check(now);
     if (machine.canLeave() && permit.isRecalled(machine.isStalled(now) || !context.hasRows())) {
       return new Event.PermitRecalled();
+    } else if (renews && machine.canLeave()) {
+      renews = false;
+      if (!context.hasRows()) {
+        permit.takeNextEarly();
+        return new Event.Renew();
+      }
     }
     return connection == null
         ? new Event.Poll(false, 0)
@@ -309,6 +316,12 @@ final class SendLoop {
 
   /** Has the machine look at its work again. Any thread. */
   void wake() {
+    mailbox.wake();
+  }
+
+  /** Replaces the connection now, unless frames wait. Any thread. */
+  void renew() {
+    renews = true;
     mailbox.wake();
   }
 

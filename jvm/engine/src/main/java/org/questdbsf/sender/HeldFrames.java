@@ -65,6 +65,11 @@ public final class HeldFrames {
     return transaction;
   }
 
+  /** After a transaction: opens the new connection that the next one needs, in the background. */
+  public void connectAhead() {
+    delivery.connectAhead();
+  }
+
   /**
    * Waits until a transaction needs a verdict or is acknowledged, at most this long.
    *

@@ -144,6 +144,8 @@ public final class DeliveryMachine {
     } else if (event instanceof Event.PermitRecalled) {
       session.recallPermit();
       state = State.LEAVING;
+    } else if (event instanceof Event.Renew) {
+      throw Disconnect.planned("the next transaction needs a new connection");
     } else if (event instanceof Event.Poll poll) {
       lastUnheld = state == State.AWAITING_VERDICT ? lastUnheld : context.now();
       state = session.poll(poll);

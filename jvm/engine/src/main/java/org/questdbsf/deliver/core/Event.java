@@ -30,6 +30,9 @@ public sealed interface Event {
   /** Another sender needs the permit. */
   record PermitRecalled() implements Event {}
 
+  /** All frames are acknowledged, and the next ones will need a new connection. */
+  record Renew() implements Event {}
+
   /** The result of {@link Action.Dial}. */
   record Connected(Link link) implements Event {}
 

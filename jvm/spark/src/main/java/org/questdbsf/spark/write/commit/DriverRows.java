@@ -19,6 +19,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.replay.Transaction;
+import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.write.lane.HeldFrame;
@@ -197,7 +198,11 @@ public final class DriverRows implements HeldRows, AutoCloseable {
       publisher.noteFailure(lane);
       lane.tables().awaitSql(null);
       lanes.waited(pools.clock().nanoTime() - began);
-      lanes.release(lane.drained() && !isDiscarded);
+      boolean isReused = lane.drained() && !isDiscarded;
+      if (isReused && (settings.streaming() || settings.enclosing() != null)) {
+        new HeldFrames(lane.sender()).connectAhead();
+      }
+      lanes.release(isReused);
     }
   }
 
