@@ -1,6 +1,7 @@
 """With default options, a table without keys gets each row once. JUnit has the rules and the faults."""
 
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 import pytest
@@ -50,13 +51,20 @@ def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_pa
     slots = {"sf_dir": str(tmp_path / "sf"), "commit_on": "ack", "sender_id": "pasted"}
     more = {"atomic": "on"} if way == "atomic" else slots
 
+    def write(batch, _):
+        if way == "atomic":  # also without the local properties of the stream's thread
+            with ThreadPoolExecutor(1) as pool:
+                pool.submit(append, batch, **options, **more).result()
+        else:
+            append(batch, **options, **more)
+
     def run():
         feed.add({"second": second, "v": value} for second, value in ROWS)
         writer = feed.stream(spark).selectExpr(*COLUMNS).writeStream
         if way == "sink":
-            writer = writer.format("questdb-sf").options(**options)
+            writer.format("questdb-sf").options(**options)
         else:
-            writer = writer.foreachBatch(lambda batch, _: append(batch, **options, **more))
+            writer.foreachBatch(write)
         finish(writer.trigger(availableNow=True).start(checkpointLocation=str(tmp_path / "ck")))
 
     run()

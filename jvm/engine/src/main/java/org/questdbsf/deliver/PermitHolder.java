@@ -39,6 +39,7 @@ final class PermitHolder implements ConnectionPermits.Holder {
   private final StopSignal stopSignal;
   private final NoProgressLog noProgress;
   private boolean first = true;
+  private boolean isAhead;
   private long began;
   private long length; // 0 until the first acknowledgement
   private boolean connected;
@@ -82,11 +83,12 @@ final class PermitHolder implements ConnectionPermits.Holder {
    * Waits until the loop has a frame that may go, and a permit. A new loop takes a free permit at
    * once, because its frames are about to come, and their size depends on the server.
    *
-   * @param failing whether the loop's last attempt to connect has failed
+   * @param hasFailed whether the loop's last attempt to connect has failed
    * @return whether that outage goes on; false once another loop has connected
    * @throws InterruptedException when stopping
    */
-  boolean take(boolean failing) throws InterruptedException {
+  boolean take(boolean hasFailed) throws InterruptedException {
+    boolean failing = hasFailed && (!isAhead || context.hasRows());
     boolean early = budget == null || (first && !isScarce() && permits.takeIfFree(this));
     first = false;
     if (!early && !failing) {
@@ -104,9 +106,10 @@ final class PermitHolder implements ConnectionPermits.Holder {
     return outage;
   }
 
-  /** Lets the loop connect again without frames, as a new one does. */
+  /** Lets the loop try once to connect again without frames. A failure is then no outage. */
   void takeNextEarly() {
     first = true;
+    isAhead = true;
   }
 
   private boolean awaitPermit(boolean failing) throws InterruptedException {
@@ -165,6 +168,7 @@ final class PermitHolder implements ConnectionPermits.Holder {
   /** Records that the loop has connected. */
   void connected() {
     connected = true;
+    isAhead = false;
     permits.connected();
   }
 

@@ -4,10 +4,13 @@ import java.util.List;
 import java.util.function.Consumer;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.ui.QuestDbTab;
+import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.overwrite.OverwriteMode;
@@ -15,6 +18,7 @@ import org.questdbsf.spark.staged.StagedRun;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.rowid.NullIds;
+import org.questdbsf.spark.write.start.MicroBatches;
 import org.questdbsf.spark.write.start.StartCheck;
 import org.questdbsf.staged.PlannedWrite;
 import org.questdbsf.staged.StagedWrite;
@@ -70,10 +74,21 @@ final class WriteStaging {
   private Checked checkWithServer(LaneSettings first) throws InterruptedException {
     stagedWrite(first, new Replaced.None()).prepare();
     var check = new StartCheck(request.options(), fallback.written(), false, request.queryId());
-    if (!request.overwrites()) {
-      check.forAtomicAppend();
+    if (request.overwrites()) {
+      return fallback.run(check, first.run());
     }
-    return fallback.run(check, first.run());
+    check.forAtomicAppend();
+    Checked checked = fallback.run(check, first.run());
+    SfOptions options = checked.settings().options();
+    if (!check.hasLookedUp()
+        && !ExactWrites.keepingMarkers(options, MicroBatches.isInStream()).on(SfOption.ATOMIC)) {
+      // Only the table shows whether this write needs markers.
+      throw new SfException(
+          ErrorCode.CONNECT_FAILED,
+          "QuestDB has stopped answering again before %s was checked. No row was stored. Run the write again."
+              .formatted(options.target()));
+    }
+    return checked;
   }
 
   private void prepare(LaneSettings settings) throws InterruptedException {

@@ -139,6 +139,9 @@ public final class ExactCommit {
           new Holding(
               tasks,
               reservedBytes / Math.max(1, tasks),
+              isAtomic
+                  ? run.options().number(SfOption.ATOMIC_MAX_BYTES).orElseThrow()
+                  : Long.MAX_VALUE,
               openSpill(tasks, prefix),
               prefix,
               key.stream() != null,
@@ -206,10 +209,7 @@ public final class ExactCommit {
     }
     heldRows = held.stream().flatMap(task -> task.parts().stream()).mapToLong(Part::rows).sum();
     try {
-      if (isAtomic) {
-        long maxBytes = run.options().number(SfOption.ATOMIC_MAX_BYTES).orElseThrow();
-        Route.checkSize(TaskCommits.sent(messages).bytes(), maxBytes);
-      }
+      Route.checkSize(TaskCommits.sent(messages).bytes(), holding.maxBytes());
       noteNeed(held);
       if (held.stream().anyMatch(task -> !task.parts().isEmpty())) {
         commit(held, TaskCommits.mayHaveOtherAttempts(messages));

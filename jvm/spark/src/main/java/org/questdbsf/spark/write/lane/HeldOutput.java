@@ -21,6 +21,7 @@ import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.plan.RowPlan;
 
 /**
@@ -101,6 +102,7 @@ public final class HeldOutput {
       var size = HeldFrame.Size.of(frame, encoded.length);
       inMemory.add(new HeldFrame(range, times, size, encoded, /* position= */ 0));
     }
+    Route.checkSize(bytes, holding.maxBytes());
     rows += count;
     String table = Names.fold(block.table());
     spellings.putIfAbsent(table, block.table());

@@ -8,6 +8,7 @@ import javax.annotation.Nullable;
  * How the tasks of one batch keep their rows for the driver's commit.
  *
  * @param shareBytes how much of a task's rows the driver may keep in memory
+ * @param maxBytes the limit of an atomic append
  * @param spill null if the write cannot use groups
  * @param stagingPrefix the start of those tables' names
  * @param hashesRows whether a later attempt must be able to recognize the rows
@@ -16,6 +17,7 @@ import javax.annotation.Nullable;
 public record Holding(
     int tasks,
     long shareBytes,
+    long maxBytes,
     @Nullable Spill spill,
     String stagingPrefix,
     boolean hashesRows,

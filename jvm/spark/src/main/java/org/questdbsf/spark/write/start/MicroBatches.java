@@ -50,6 +50,11 @@ public final class MicroBatches {
         .orElse(ofThread);
   }
 
+  /** Whether this thread's write is part of a micro-batch, which a restart may repeat. */
+  public static boolean isInStream() {
+    return streamAt(owningBatch()).isPresent();
+  }
+
   /** Empty if the stream has moved on: a pool's thread keeps the batch in which it was created. */
   public static Optional<StreamingQuery> streamAt(@Nullable EnclosingBatch batch) {
     return Optional.ofNullable(batch)

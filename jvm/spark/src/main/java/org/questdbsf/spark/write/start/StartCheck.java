@@ -74,6 +74,7 @@ public final class StartCheck {
   @Nullable private TableDescription live; // the table before any creation
   private boolean staged;
   private boolean isAtomicAppend;
+  private boolean hasLookedUp;
   private boolean mayHaveExpired;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
@@ -224,6 +225,7 @@ public final class StartCheck {
       target.recoverOverwrite(table);
     }
     boolean answers = table != null && target.server() != null && target.lookUp(table, staged);
+    hasLookedUp = answers;
     live = target.live();
     options = creation.decide(options, answers, warnings::add);
     options = ImpliedOptions.of(options, schema, live, SparkRules.updates(options, stream));
@@ -235,7 +237,7 @@ public final class StartCheck {
       options = TxnOptions.ofAppend(options, facts().hasKeys(), Sessions::setting);
     }
     if (isAtomicAppend && answers && !facts().hasKeys()) {
-      options = ExactWrites.keepingMarkers(options, /* isInStream= */ enclosing != null);
+      options = ExactWrites.keepingMarkers(options, MicroBatches.isInStream());
       staged = options.on(SfOption.ATOMIC);
     }
     List<String> keys = live == null ? null : live.dedupKeys();
@@ -367,6 +369,11 @@ public final class StartCheck {
     all.addAll(options.ignoredWarnings().withoutEffect());
     all.addAll(warnings);
     return all;
+  }
+
+  /** After {@link #run}: whether a server has described the table, or has said that it has none. */
+  public boolean hasLookedUp() {
+    return hasLookedUp;
   }
 
   /** Why no server was reached, after {@link #run}; empty if one was. */

@@ -49,6 +49,7 @@ class ForeachBatchRulesTest {
   @CsvSource({
     "rows,   -,       timestamp=ts,                                 false,",
     "rows,   -,       timestamp=ts atomic=off,                      false, [NO_DEDUP_KEYS]",
+    "rows,   -,       timestamp=ts atomic=on,                       false, [NO_DEDUP_KEYS]",
     "rows,   -,       exactly_once=on timestamp=ts,                 false,",
     "rows,   -,       ,                                             false,",
     "rows,   -,       server_timestamp=on,                          false,",

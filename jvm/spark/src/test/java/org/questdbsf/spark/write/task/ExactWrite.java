@@ -34,6 +34,7 @@ import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.LanePools;
+import org.questdbsf.spark.write.pool.TaskLanes;
 import org.questdbsf.spark.write.start.StartCheck;
 
 /** Runs the tasks and the driver's commit of an exactly-once append, without a Spark session. */
@@ -90,14 +91,29 @@ public final class ExactWrite {
         new StartCheck(SfOptions.of(all), schema, false, UUID.randomUUID().toString())
             .run(RUNS.incrementAndGet(), null);
     this.holding =
-        new Holding(1000, target.share, null, StagedRows.newPrefix(pools.clock()), true, varying);
+        new Holding(
+            1000,
+            target.share,
+            Long.MAX_VALUE,
+            null,
+            StagedRows.newPrefix(pools.clock()),
+            true,
+            varying);
   }
 
   /** Lets the tasks spill to a folder, for at most so many groups. */
   public ExactWrite inGroups(Path folder, int connections) {
     String prefix = holding.stagingPrefix();
     large = new LargeAppend(pools, settings, AppendKey.PLAIN, prefix, folder, connections);
-    holding = new Holding(1000, holding.shareBytes(), large::put, prefix, true, holding.varying());
+    holding =
+        new Holding(
+            1000,
+            holding.shareBytes(),
+            Long.MAX_VALUE,
+            large::put,
+            prefix,
+            true,
+            holding.varying());
     return this;
   }
 
@@ -189,6 +205,11 @@ public final class ExactWrite {
         StagedRows.drop(sql, servers.endpoints(), holding.stagingPrefix());
       }
     }
+  }
+
+  /** A lane of the driver, as a commit borrows it. */
+  TaskLanes driverLanes() {
+    return new TaskLanes(pools, settings.forCommits(128 << 10));
   }
 
   /** A counter of the driver's lane, after the commit. */
