@@ -24,7 +24,7 @@ public enum Durability {
     if (this == REPLICATED) {
       throw new SfException(
           ErrorCode.ATOMIC_UNAVAILABLE,
-          "Cannot write to table '%s' exactly once with replicated acknowledgements, because the rows need a staging table. No row was stored. Remove atomic=on if it is set, write fewer rows at once, or give the table deduplication keys. To accept duplicates after a retry, set atomic=off."
+          "Cannot write to table '%s' exactly once with replicated acknowledgements, because the rows need a staging table. No row was stored. Write fewer rows at once, or give the table deduplication keys. To accept duplicates after a retry, set atomic=off."
               .formatted(table));
     }
   }
