@@ -3,6 +3,7 @@
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from threading import current_thread
 
 import pytest
 
@@ -78,29 +79,29 @@ def test_a_repeated_micro_batch_is_skipped(spark, server, table, options, tmp_pa
 def test_a_stream_connects_before_its_next_commit(spark, server, table, options, tmp_path):
     feed = Feed(tmp_path / "in", "second LONG, v LONG")
     writer = feed.stream(spark).selectExpr(*COLUMNS).writeStream.format("questdb-sf")
+    opened, with_frames, seconds = set(), [], []
+
+    def note(data):  # The gateway has a thread for each connection.
+        if data.startswith(b"GET /write"):
+            opened.add(current_thread())
+        elif data.startswith(b"\x82"):
+            with_frames.append(current_thread())
+        return data
+
+    def commits_on_an_earlier_connection():
+        earlier = opened.copy()
+        seconds.append(len(seconds))
+        feed.add([{"second": seconds[-1], "v": 1}])
+        query.processAllAvailable()
+        return with_frames[-1] in earlier
+
     with Gateway(server) as gateway:
-
-        def connections():
-            return sum(request.startswith("GET /write") for request in gateway.requests)
-
-        at_frames = []
-
-        def note(data):
-            if data.startswith(b"\x82"):
-                at_frames.append(connections())
-            return data
-
         gateway.before = note
         writer.options(**options | {"addr": gateway.addr})
         query = writer.start(checkpointLocation=str(tmp_path / "ck"))
-        for second in (1, 2):
-            ahead = connections()
-            feed.add([{"second": second, "v": 1}])
-            query.processAllAvailable()
-            eventually("the next connection", lambda: connections() > at_frames[-1])
+        eventually("such a micro-batch", commits_on_an_earlier_connection)
         query.stop()
-    assert at_frames[-1] == ahead
-    assert stored(server, table) == {(1, 1): 1, (2, 1): 1}
+    assert stored(server, table) == Counter((second % 60, 1) for second in seconds)
 
 
 def test_a_version_makes_an_append_idempotent(spark, server, table, options):

@@ -439,6 +439,11 @@ class VisibilityTest extends WithTestServer {
     sumOf("");
     assertEquals(3, gateway.statements.size(), "the lookup, a probe and the query");
     gateway.statements.clear();
+    gateway.rule =
+        statement -> {
+          server.awaitApplied(table); // or a busy server could cost the wait a second poll
+          return null;
+        };
     run("INSERT INTO {} VALUES (1, 1)");
     assertEquals(5, gateway.statements.size(), "the views, a probe, the INSERT and its wait");
     assertTrue(gateway.statements.get(2).contains("INSERT"), gateway.statements::toString);
