@@ -57,6 +57,11 @@ class Gateway(Relay):
         return sum(self._answer_sizes)
 
     @property
+    def frames_with_rows(self) -> int:
+        """How many have been passed on."""
+        return sum(map(_has_rows, self.messages))
+
+    @property
     def deferred_frames(self) -> int:
         """How many frames have left their commit to a later one."""
         return sum(_has_rows(head) and _is_deferred(head) for head in self.messages)

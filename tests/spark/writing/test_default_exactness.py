@@ -189,10 +189,11 @@ def test_an_append_to_a_swapped_table_is_whole_or_fails(spark, server, table, ke
     with Gateway(server) as gateway:
 
         def swap(data):
-            if gateway.bytes_passed > 4 * rows:
+            if gateway.bytes_passed > 4 * rows and len(data) > 10_000:  # holds up the frames
                 gateway.before = lambda data: data
                 eventually("the first frame", (server.root / "db" / directory / "wal1").exists)
-                server.await_count(table, 1 if keys else 0)
+                # A frame that is still on its way could create the table after the rename.
+                server.await_count(table, 5000 * gateway.frames_with_rows if keys else 0)
                 server.sql(f"RENAME TABLE {table} TO {old}")
                 server.sql(create)
             return data
