@@ -22,6 +22,11 @@ public record TimeSpan(long oldestMicros, long newestMicros) implements Serializ
     return Math.max(oldestMicros, other.oldestMicros) <= Math.min(newestMicros, other.newestMicros);
   }
 
+  /** Whether both have rows, and all of these are older than all of the others. */
+  public boolean precedes(TimeSpan other) {
+    return !isEmpty() && !other.isEmpty() && newestMicros < other.oldestMicros;
+  }
+
   public Instant oldest() {
     return Instant.EPOCH.plus(oldestMicros, ChronoUnit.MICROS);
   }

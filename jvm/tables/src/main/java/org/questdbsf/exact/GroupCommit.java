@@ -1,6 +1,7 @@
 package org.questdbsf.exact;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -17,7 +18,7 @@ import org.slf4j.Logger;
 /**
  * Commits the {@link OpenGroups} of one write together, in <i>rounds</i>.
  *
- * <p>A round sends all commits before it waits for any answer. It ends when each group is
+ * <p>A round sends the commits in the order of time, which spares the server its merges. It ends when each group is
  * acknowledged, or has lost its connection and is settled by its markers. The next round has the
  * groups that are void.
  *
@@ -28,6 +29,9 @@ import org.slf4j.Logger;
 final class GroupCommit {
   private static final Logger LOG = EscapingLogger.of(GroupCommit.class);
   private static final long POLL_MILLIS = 10;
+
+  /** The next commit waits so long for an answer, so that a distant server delays no round. */
+  private static final long HEAD_START_MILLIS = 25;
 
   /** Ties the groups to their write. */
   interface Announcer {
@@ -90,7 +94,21 @@ final class GroupCommit {
     if (groups.areCurrent(db, markers)) {
       isInRound = true;
       roundBegan = db.clock().nanoTime();
-      groups.open().forEach(group -> group.answer(Transaction.Verdict.COMMIT));
+      commitInOrder();
+    }
+  }
+
+  /** An interrupt only gives up the order. */
+  private void commitInOrder() throws InterruptedException {
+    Iterator<OpenGroup> rest = groups.open().iterator();
+    try {
+      while (rest.hasNext()) {
+        OpenGroup group = rest.next();
+        group.answer(Transaction.Verdict.COMMIT);
+        awaitAnswer(group, HEAD_START_MILLIS);
+      }
+    } finally {
+      rest.forEachRemaining(group -> group.answer(Transaction.Verdict.COMMIT));
     }
   }
 
@@ -104,16 +122,21 @@ final class GroupCommit {
 
   private boolean hasRoundEnded() throws InterruptedException {
     for (OpenGroup group : groups.open()) {
-      try {
-        group.awaitTurn(POLL_MILLIS);
-      } catch (SfException e) {
-        continue; // its commit is settled first, so that the error can say what is stored
-      }
-      if (!group.isAcknowledged() && group.stage() == null) {
+      if (!awaitAnswer(group, POLL_MILLIS)) {
         return false;
       }
     }
     return true;
+  }
+
+  /** Returns whether the group is acknowledged, has a new connection or has failed. */
+  private static boolean awaitAnswer(OpenGroup group, long millis) throws InterruptedException {
+    try {
+      group.awaitTurn(millis);
+    } catch (SfException e) {
+      return true; // its commit is settled first, so that the error can say what is stored
+    }
+    return group.isAcknowledged() || group.stage() != null;
   }
 
   private void endRound(StagingSql db, MarkerTables markers)

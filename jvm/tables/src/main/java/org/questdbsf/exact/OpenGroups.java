@@ -74,7 +74,7 @@ public final class OpenGroups implements AutoCloseable {
     return key;
   }
 
-  /** The groups that are not known to be stored, in the order of their rows. */
+  /** The groups that are not known to be stored, in the order in which they should commit. */
   List<OpenGroup> open() {
     return List.copyOf(open);
   }
@@ -131,12 +131,22 @@ public final class OpenGroups implements AutoCloseable {
       if (group == null) {
         return false;
       }
-      open.add(group);
+      open.add(placeOf(group), group);
     }
     if (!group.begin(millis())) {
       giveUp(source.obstacle().orElseThrow());
     }
     return true;
+  }
+
+  /** A group passes only newer ones, so that rows with equal timestamps keep their order. */
+  private int placeOf(OpenGroup group) {
+    TimeSpan own = group.rows.part().times();
+    int place = open.size();
+    while (place > 0 && own.precedes(open.get(place - 1).rows.part().times())) {
+      place--;
+    }
+    return place;
   }
 
   private void letSend(OpenGroup group) throws SqlFailure, InterruptedException {

@@ -1,7 +1,6 @@
 package org.questdbsf.spark.write.commit;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -13,9 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.questdbsf.exact.HeldGroups;
 import org.questdbsf.exact.Part;
 import org.questdbsf.exact.StagedRows;
-import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.replay.Transaction;
@@ -30,12 +27,15 @@ import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.TaskLanes;
 
 /**
- * Cuts the frames of accepted tasks into groups, and gives each a lane whose log is a temporary
- * file. Not thread-safe.
+ * The groups of the accepted tasks' frames. Each gets a lane whose log is a temporary file. Not
+ * thread-safe.
  */
 final class DriverGroups implements HeldGroups {
   /** Beyond this, one write would take too many of a server's connections. */
   static final int MOST_GROUPS = 64;
+
+  /** This part of the groups may be small, so that the others are in the order of time. */
+  private static final int SPARE_SHARE = 8;
 
   /** Such a segment takes no space until it is filled, and equal sizes share a pool. */
   private static final long LEAST_SEGMENT_BYTES = 8 << 20;
@@ -58,8 +58,7 @@ final class DriverGroups implements HeldGroups {
   private final int connections;
   private final AtomicInteger openOfAllWrites;
   private final Set<Long> attempts = new HashSet<>();
-  private final List<HeldFrame> frames = new ArrayList<>();
-  private int cutFrames;
+  private final GroupCutter cutter;
   private int groups;
   private int open;
   private long symbolBytes;
@@ -74,6 +73,7 @@ final class DriverGroups implements HeldGroups {
     this.folder = folder;
     this.stagingPrefix = stagingPrefix;
     this.connections = connections;
+    this.cutter = new GroupCutter(Math.min(connections, MOST_GROUPS) / SPARE_SHARE);
     this.openOfAllWrites =
         OPEN.in(EngineContext.shared())
             .computeIfAbsent(lanes.ofWrite.config().endpoints(), any -> new AtomicInteger());
@@ -81,65 +81,30 @@ final class DriverGroups implements HeldGroups {
 
   /** Takes the results that Spark has accepted, and ignores those that it has already. */
   void add(List<HeldOutput.Result> results, boolean areAll) {
-    for (HeldOutput.Result task :
-        results.stream().sorted(Comparator.comparingLong(HeldOutput.Result::attempt)).toList()) {
-      if (attempts.add(task.attempt())) {
-        frames.addAll(task.frames());
-      }
-    }
+    cutter.add(
+        results.stream()
+            .filter(task -> !attempts.contains(task.attempt()))
+            .sorted(Comparator.comparingLong(HeldOutput.Result::attempt))
+            .map(HeldOutput.Result::frames)
+            .toList());
+    results.forEach(task -> attempts.add(task.attempt()));
     hasAllRows = areAll;
   }
 
   @Override
   public Optional<Group> next(long rowLimit) {
-    int end = endOfGroup(cutFrames, rowLimit);
-    if (end == cutFrames || end == frames.size() && !hasAllRows) {
-      return Optional.empty();
-    }
-    if (hasAllRows && end < frames.size() && endOfGroup(end, rowLimit) == frames.size()) {
-      end = Math.min(end, middleOfRest()); // so that the server takes the last two side by side
-    }
-    Group group = new Frames(List.copyOf(frames.subList(cutFrames, end)), ++groups);
-    cutFrames = end;
-    return Optional.of(group);
-  }
-
-  /** The end of the largest group that begins with a frame. */
-  private int endOfGroup(int first, long rowLimit) {
-    long rows = 0;
-    long symbols = 0;
-    for (int end = first; end < frames.size(); end++) {
-      rows += frames.get(end).size().rows();
-      symbols += frames.get(end).size().symbols();
-      if (end > first && (rows >= rowLimit || symbols > QwpLimits.MAX_SYMBOLS)) {
-        return end;
-      }
-    }
-    return frames.size();
-  }
-
-  /** The end of the first frames that have half of the rows that are not cut yet. */
-  private int middleOfRest() {
-    long rest = rowsOf(frames.subList(cutFrames, frames.size()));
-    int end = cutFrames;
-    for (long rows = 0; 2 * rows < rest; end++) {
-      rows += frames.get(end).size().rows();
-    }
-    return end;
-  }
-
-  private static long rowsOf(List<HeldFrame> some) {
-    return some.stream().mapToLong(frame -> frame.size().rows()).sum();
+    List<HeldFrame> frames = cutter.next(rowLimit, hasAllRows);
+    return frames.isEmpty() ? Optional.empty() : Optional.of(new Frames(frames, ++groups));
   }
 
   @Override
   public boolean areAllCut() {
-    return hasAllRows && cutFrames == frames.size();
+    return hasAllRows && cutter.areAllCut();
   }
 
   @Override
   public void rewind() {
-    cutFrames = 0;
+    cutter.rewind();
   }
 
   /** A task stages rows only after the driver has refused them. */
@@ -177,9 +142,9 @@ final class DriverGroups implements HeldGroups {
       this.part =
           new Part(
               own.get(0).table(),
-              rowsOf(own),
+              GroupCutter.rowsOf(own),
               FrameHash.NONE,
-              own.stream().map(HeldFrame::times).reduce(TimeSpan.NONE, TimeSpan::plus));
+              GroupCutter.timesOf(own));
     }
 
     @Override
