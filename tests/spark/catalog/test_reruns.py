@@ -405,11 +405,16 @@ def test_a_restart_after_an_atomic_append_leaves_no_doubt(days):
 
 @pytest.mark.nightly
 def test_an_unknown_outcome_is_said(days):
+    def vanish(request):
+        days.relay.before = lose_request
+        days.lose_answer(request)
+
     days.create()
-    days.once_before(b"INSERT+ATOMIC", days.lose_answer)
+    days.once_before(b"INSERT+ATOMIC", vanish)
     for _ in range(2):
         with pytest.raises(Exception, match="OUTCOME_UNKNOWN"):
-            days.save(days.row(100), "append", atomic="on")
+            days.save(days.row(100), "append", atomic="on", reconnect_max_duration_millis=2000)
+        days.relay.before = lambda data: data
         assert days.sums()[2] == 124
     days.server.sql(f"DROP TABLE {days.left()[0]}")
     days.save(days.row(100), "append", atomic="on")

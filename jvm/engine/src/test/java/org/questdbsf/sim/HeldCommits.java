@@ -2,6 +2,7 @@ package org.questdbsf.sim;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -22,11 +23,12 @@ import org.questdbsf.testserver.Release;
 
 /**
  * Plays streams that commit each batch as a {@link Transaction}, through the faults that a seed
- * draws. The send loop is the product's. The producer is a model of {@code ExactAppend}.
+ * draws. The send loop is the product's. The producer is a model of {@code ExactAppend}. A large
+ * append runs beside them, as {@link SiblingGroups}.
  */
 final class HeldCommits {
-  private static final String BEGUN = "questdb_sf_begun";
-  private static final String COMMITS = "questdb_sf_commits";
+  static final String BEGUN = "questdb_sf_begun";
+  static final String COMMITS = "questdb_sf_commits";
   private static final List<String> TABLES = List.of("a", "b");
   private static final int BATCHES = 3;
   private static final int FAULTS_PER_BATCH = 3;
@@ -65,17 +67,18 @@ final class HeldCommits {
   /** The faults that have struck, and the decisions that producers have made. */
   final Set<String> reached = new TreeSet<>();
 
-  private final boolean fences;
-  private final SplittableRandom random;
-  private final List<Frame> input = new ArrayList<>();
+  final boolean fences;
+  final SplittableRandom random;
+  final List<Frame> input = new ArrayList<>();
   private final List<SimWriter> writers = new ArrayList<>();
+  private final int streams;
   private long batches;
 
   private HeldCommits(long seed, boolean fences, Consumer<String> log) {
     this.fences = fences;
     this.random = new SplittableRandom(seed);
-    List<Kind> kinds =
-        random.nextBoolean() ? List.of(Kind.APPEND) : List.of(Kind.APPEND, Kind.APPEND);
+    this.streams = random.nextInt(1, 3);
+    List<Kind> kinds = Collections.nCopies(streams + SiblingGroups.GROUPS, Kind.APPEND);
     History setup =
         new History(
             pick(List.of(Release.values())),
@@ -120,14 +123,17 @@ final class HeldCommits {
       administer(Verb.ADD_COLUMN, "a", "w"); // the send loop then drops the rows that do not fit
     }
     List<Producer> producers = new ArrayList<>();
-    while (producers.size() < world.history.writers().size()) {
+    while (producers.size() < streams) {
       producers.add(new Producer(producers.size()));
     }
-    world.time.runUntil(LIMIT_NANOS, () -> producers.stream().allMatch(Producer::isDone));
+    SiblingGroups large = new SiblingGroups(this, streams);
+    world.time.runUntil(
+        LIMIT_NANOS, () -> large.isDone() && producers.stream().allMatch(Producer::isDone));
     producers.stream()
         .filter(one -> !one.isDone())
         .forEach(one -> fail(Failure.STUCK, one.describe()));
     world.time.runUntil(world.time.now() + 10 * Scheduler.SECOND); // for delayed commits
+    large.judge();
     judge();
   }
 
@@ -148,12 +154,12 @@ final class HeldCommits {
     }
   }
 
-  private void fail(Failure failure, String text) {
+  void fail(Failure failure, String text) {
     findings.add(new Oracle.Finding(failure, text));
   }
 
   /** Counts a row in a table, under all the names that fences have given it. */
-  private long copies(String table, long number) {
+  long copies(String table, long number) {
     return world.server.tables().stream()
         .filter(one -> one.firstName().equals(table))
         .flatMap(one -> one.rows().stream())
@@ -165,22 +171,42 @@ final class HeldCommits {
     world.server.administer(History.Step.of(0, verb, table, argument), table);
   }
 
-  private void fence() {
+  void fence() {
     administer(Verb.RENAME, BEGUN, "");
     afterSql(() -> administer(Verb.CREATE, BEGUN, "none"));
   }
 
-  private void afterSql(Runnable next) {
+  void afterSql(Runnable next) {
     world.time.after(world.latency * random.nextInt(2, 10), next);
   }
 
-  private <T> T pick(List<T> choices) {
+  <T> T pick(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  private void note(String what) {
+  void note(String what) {
     reached.add(what);
     world.trace(what);
+  }
+
+  SimWriter newWriter(int number) {
+    writers.add(new SimWriter(world, number, new SimProcess(world, 0)));
+    return writers.get(writers.size() - 1);
+  }
+
+  /** The number of a new attempt's markers. It is negative, so that the oracle ignores it. */
+  long nextMarker() {
+    return -2 * ++batches;
+  }
+
+  static byte[] marker(String table, long number) {
+    SymbolDictionary none = new SymbolDictionary();
+    TableBlock block = new TableBlock(table, none, 127);
+    block.column("n", QwpType.LONG).putLong(number);
+    block.endRow();
+    MessageEncoder encoder = new MessageEncoder(64);
+    encoder.encode(List.of(block), none, 0, 0);
+    return Arrays.copyOf(encoder.array(), encoder.length());
   }
 
   /** A stream, and its current driver. */
@@ -212,9 +238,8 @@ final class HeldCommits {
     }
 
     private void start() {
-      writer = new SimWriter(world, number, new SimProcess(world, 0));
+      writer = newWriter(number);
       writer.onStep = this::afterStep;
-      writers.add(writer);
     }
 
     private void nextBatch() {
@@ -328,13 +353,7 @@ final class HeldCommits {
     }
 
     private byte[] message(Marker marker) {
-      SymbolDictionary none = new SymbolDictionary();
-      TableBlock block = new TableBlock(tableOf(marker), none, 127);
-      block.column("n", QwpType.LONG).putLong(numberOf(marker));
-      block.endRow();
-      MessageEncoder encoder = new MessageEncoder(64);
-      encoder.encode(List.of(block), none, 0, 0);
-      return Arrays.copyOf(encoder.array(), encoder.length());
+      return marker(tableOf(marker), numberOf(marker));
     }
 
     private void mayStrike(boolean strikes, long withinNanos) {

@@ -27,10 +27,21 @@ class HeldCommitsTest {
     }
     Set<String> expected = new TreeSet<>(Set.of("kept open"));
     Stream.of(HeldCommits.Fault.values()).forEach(fault -> expected.add(fault.name()));
+    Stream.of(SiblingGroups.Fault.values()).forEach(fault -> expected.add(fault.name()));
+    expected.addAll(List.of("group stored without an OK", "group void", "a part is stored"));
     for (String found : List.of("stored", "begun", "not stored")) {
       expected.addAll(List.of(found + " at once", found + " after a fence"));
     }
     assertEquals(expected, reached);
+  }
+
+  @Test
+  void theSameSeedsMisjudgeGroupsWithoutTheFence() {
+    assertTrue(
+        LongStream.range(0, SEEDS)
+            .mapToObj(seed -> HeldCommits.play(seed, /* fences= */ false, null))
+            .flatMap(played -> played.findings.stream())
+            .anyMatch(found -> found.toString().contains("a group that counts as missing")));
   }
 
   @Test

@@ -44,7 +44,7 @@ class ModulesTest {
           + " server.TimeRanges staged.rows.Committed staged.rows.Numbering"
           + " staged.rows.EqualKeys staged.commit.TableCreation staged.recovery.SwapRecovery"
           + " staged.recovery.UnfinishedRewrite staged.ending.Rollback staged.ending.StagedFailure"
-          + " staged.ending.TargetState";
+          + " staged.ending.TargetState staged.insert.StagedRows";
 
   private static final JavaClasses ENGINE = ProductClasses.ofModules(Sender.class);
   private static final JavaClasses TABLES = ProductClasses.ofModules(ReadPlan.class);

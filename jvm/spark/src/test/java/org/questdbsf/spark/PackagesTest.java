@@ -37,7 +37,7 @@ class PackagesTest {
       write.plan          deadletter options
       catalog.catalyst    internals options query read.catalyst
       checks.views        losses
-      merge.catalyst      internals options query read.catalyst
+      merge.catalyst      internals options query read.catalyst write.plan
       overwrite.catalyst  internals options query read.catalyst
       read                internals options query read.catalyst report
       store.driver        losses report

@@ -28,6 +28,8 @@ import org.questdbsf.qwp.Names;
  * @param statements the transactions that are not known to have had rows
  */
 public record StatementCount(long tableId, long logged, long statements) {
+  /** Of a table that is missing, or has no WAL. */
+  public static final StatementCount UNKNOWN = new StatementCount(-1, 0, 0);
 
   /** Reads the counts of those of the tables that have a WAL. All names are in lower case. */
   public static Map<String, StatementCount> of(

@@ -24,6 +24,8 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.server.StagingSql;
+import org.questdbsf.staged.insert.StagedInsert;
+import org.questdbsf.staged.insert.StagedRows;
 import org.slf4j.Logger;
 
 /**

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 /**
  * Commits the {@link OpenGroups} of one write together, in <i>rounds</i>.
  *
- * <p>A round sends the commits in the order of time, which spares the server its merges. It ends when each group is
- * acknowledged, or has lost its connection and is settled by its markers. The next round has the
- * groups that are void.
+ * <p>A round sends the commits in the order of time, which spares the server its merges. It ends
+ * when each group is acknowledged, or has lost its connection and is settled by its markers. The
+ * next round has the groups that are void.
  *
  * <p>Before a round that finds no group stored, the write gets a new marker in the state GROUPED,
  * which names the key of the groups' markers. All their connections are open by then, so one fence

@@ -8,6 +8,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.questdbsf.audit.StatementCount;
 import org.questdbsf.metadata.TimeSpan;
+import org.questdbsf.staged.insert.StagedInsert;
 
 /**
  * A row of the {@link MarkerTables}: one step of an attempt to store a {@link Part}. The text of

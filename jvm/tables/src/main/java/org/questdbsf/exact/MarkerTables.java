@@ -65,7 +65,6 @@ public final class MarkerTables {
   private static final String ALL_TABLES = "*";
 
   static final String PREFIX = "questdb_sf_";
-  static final StatementCount UNKNOWN_COUNT = new StatementCount(-1, 0, 0);
 
   private record Prepared(String suffix, long rowLimit, long at) {}
 
@@ -281,7 +280,7 @@ public final class MarkerTables {
   /** The counts of these tables at a recent moment. An older count only proves less. */
   Map<String, StatementCount> counts(List<String> tables) throws SqlFailure, InterruptedException {
     Map<String, StatementCount> counts = known.counts(db.sql(), db.host(), tables);
-    tables.forEach(table -> counts.putIfAbsent(table, UNKNOWN_COUNT));
+    tables.forEach(table -> counts.putIfAbsent(table, StatementCount.UNKNOWN));
     return counts;
   }
 
@@ -362,7 +361,7 @@ public final class MarkerTables {
   /** Voids all that a stream has stored after this micro-batch. */
   void voidLaterBatches(AppendKey key) throws SqlFailure, InterruptedException {
     Part all = new Part(ALL_TABLES, 0, FrameHash.NONE, TimeSpan.NONE);
-    record(key, Marker.intent(key, 0, all, all.times(), UNKNOWN_COUNT).as(State.VOID));
+    record(key, Marker.intent(key, 0, all, all.times(), StatementCount.UNKNOWN).as(State.VOID));
   }
 
   /** The condition for the markers of a batch. */
@@ -438,23 +437,12 @@ public final class MarkerTables {
    */
   List<Marker> readBegun(String condition) throws SqlFailure, InterruptedException {
     List<Marker> found = new ArrayList<>(read(begun(), condition));
-    for (String table : startingWith(db, PREFIX + "fenced_")) {
+    for (String table : db.tablesStartingWith(PREFIX + "fenced_")) {
       if (table.endsWith("_of" + prepared.suffix)) {
         found.addAll(read(table, condition));
       }
     }
     return found;
-  }
-
-  static List<String> startingWith(StagingSql db, String prefix)
-      throws SqlFailure, InterruptedException {
-    return db
-        .rows(
-            "SELECT table_name FROM tables() WHERE starts_with(table_name, %s)"
-                .formatted(literal(prefix)))
-        .stream()
-        .map(row -> (String) row.get(0))
-        .toList();
   }
 
   private List<Marker> read(String table, String condition)
@@ -470,7 +458,7 @@ public final class MarkerTables {
   private List<List<Object>> select(String columns, String table, String condition)
       throws SqlFailure, InterruptedException {
     try {
-      if (!Outcomes.awaitLogged(db, table)) {
+      if (!db.awaitLogged(table)) {
         throw new SfException(
             ErrorCode.OUTCOME_UNKNOWN,
             "Marker table '%s' is suspended or stuck, so it cannot show which writes are stored. Fix the cause in the server's log, and run %s in QuestDB. Then restart the stream, or check whether the table has the rows of the batch write."

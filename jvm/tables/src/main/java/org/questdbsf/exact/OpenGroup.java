@@ -119,7 +119,7 @@ final class OpenGroup {
   }
 
   static StatementCount countOf(String table, Map<String, StatementCount> counts) {
-    return counts.getOrDefault(table, MarkerTables.UNKNOWN_COUNT);
+    return counts.getOrDefault(table, StatementCount.UNKNOWN);
   }
 
   /** Has no effect unless its connection has sent the frames, and waits. */

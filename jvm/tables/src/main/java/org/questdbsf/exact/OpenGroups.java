@@ -131,7 +131,8 @@ public final class OpenGroups implements AutoCloseable {
       if (group == null) {
         return false;
       }
-      open.add(placeOf(group), group);
+      List<TimeSpan> others = open.stream().map(one -> one.rows.part().times()).toList();
+      open.add(placeAmong(others, group.rows.part().times()), group);
     }
     if (!group.begin(millis())) {
       giveUp(source.obstacle().orElseThrow());
@@ -140,10 +141,9 @@ public final class OpenGroups implements AutoCloseable {
   }
 
   /** A group passes only newer ones, so that rows with equal timestamps keep their order. */
-  private int placeOf(OpenGroup group) {
-    TimeSpan own = group.rows.part().times();
-    int place = open.size();
-    while (place > 0 && own.precedes(open.get(place - 1).rows.part().times())) {
+  static int placeAmong(List<TimeSpan> others, TimeSpan own) {
+    int place = others.size();
+    while (place > 0 && own.precedes(others.get(place - 1))) {
       place--;
     }
     return place;

@@ -10,24 +10,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
-import org.questdbsf.audit.StatementCount;
 import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
-import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.runtime.Wait;
 import org.questdbsf.server.StagingSql;
+import org.questdbsf.staged.insert.StagedInsert;
 
 /**
  * Finds out what has become of attempts. Once it has answered, none of them can store any rows,
  * unless its state is still STAGED or GROUPED.
  */
 final class Outcomes {
-  /** A server that makes no progress for so long, in a commit or with a log, has failed. */
-  private static final long STALL_MILLIS = 60_000;
-
   /** Another run gets this long to commit, before it is fenced. */
   private static final long RIVAL_MILLIS = 5_000;
 
@@ -39,18 +34,6 @@ final class Outcomes {
     this.db = db;
     this.markers = markers;
     this.key = key;
-  }
-
-  /**
-   * Waits until the transactions that a table has now are visible. False if it is suspended or
-   * stuck.
-   */
-  static boolean awaitLogged(StagingSql db, String table) throws SqlFailure, InterruptedException {
-    Wait time = Wait.doubling(db.clock(), 1, StagingSql.POLL_MILLIS).atMost(STALL_MILLIS);
-    return WalWait.untilStalled(time)
-        .ignoringReplay()
-        .await(WalGoal.endOfWal(), WalWait.statusOf(db.sql(), db.host(), table))
-        .isCaughtUp();
   }
 
   /**
@@ -124,7 +107,7 @@ final class Outcomes {
       markers.fence();
       found.addAll(markers.readBegun(condition));
     }
-    for (Wait wait = db.newWait().atMost(STALL_MILLIS);
+    for (Wait wait = db.newWait().atMost(StagingSql.STALL_MILLIS);
         has(State.BEGUN, found, except);
         wait.pause()) {
       found.addAll(markers.readCommits(condition));
@@ -189,9 +172,24 @@ final class Outcomes {
       case INTENT -> last.as(State.VOID);
       case BEGUN -> key.isOfGroups() || hasTransactionSince(last) ? last : last.as(State.VOID);
       case GROUPED -> outcomeOfGroups(last);
-      case STAGED ->
-          last.as(
-              insertOf(last.id(), all).orElseThrow().outcome(db, last, () -> isUntouched(last)));
+      case STAGED -> last.as(outcomeOf(insertOf(last.id(), all).orElseThrow(), last));
+    };
+  }
+
+  /** Renames the staging table first, so that a delayed request finds none. */
+  private State outcomeOf(StagedInsert insert, Marker marker)
+      throws SqlFailure, InterruptedException {
+    String name = insert.rows().currentName(db).orElse(null);
+    String fenced = insert.rows().stem() + "_" + Long.toHexString(marker.attempt());
+    if (name != null && !name.startsWith(fenced)) {
+      db.rows(StagingSql.statement("RENAME TABLE %s TO %s", name, fenced));
+      name = fenced;
+    }
+    return switch (insert.outcome(db, name, marker.table(), marker.count())) {
+      case STORED -> State.COMMITTED;
+      case VOID -> State.VOID;
+      case ENDED -> State.BEGUN;
+      case OPEN -> State.STAGED;
     };
   }
 
@@ -224,7 +222,7 @@ final class Outcomes {
       throws SqlFailure, InterruptedException {
     StagedInsert insert = insertOf(id, all).orElse(null);
     if (insert != null && isOfEarlierWrite) {
-      for (String table : MarkerTables.startingWith(db, insert.rows().stem())) {
+      for (String table : db.tablesStartingWith(insert.rows().stem())) {
         db.drop(table);
       }
     }
@@ -236,16 +234,5 @@ final class Outcomes {
         && (table.id() != marker.count().tableId()
             || (Long) db.rows(WalMetadata.lastCommitMicros(table.name())).get(0).get(0)
                 >= marker.micros());
-  }
-
-  /**
-   * Whether the table is the one of this marker, and no row can have been removed from it since.
-   */
-  private boolean isUntouched(Marker marker) throws SqlFailure, InterruptedException {
-    StatementCount now =
-        StatementCount.of(db.sql(), db.host(), List.of(marker.table())).get(marker.table());
-    return now != null
-        && now.tableId() == marker.count().tableId()
-        && !now.mayShowRemoval(db.sql(), db.host(), marker.table(), marker.count(), Long.MAX_VALUE);
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.exact;
 
 import java.util.Optional;
+import org.questdbsf.staged.insert.StagedRows;
 
 /** Rows that the driver can send to staging tables. */
 public interface Stageable {

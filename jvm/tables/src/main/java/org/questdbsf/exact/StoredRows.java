@@ -5,6 +5,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.audit.StatementCount;
 import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TimeSpan;
@@ -13,6 +14,8 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FrameHash;
 import org.questdbsf.server.StagingSql;
 import org.questdbsf.server.TimeRanges;
+import org.questdbsf.staged.insert.RowMatches;
+import org.questdbsf.staged.insert.StagedRows;
 
 /**
  * Finds out whether a table still has the rows of a marker. The WAL cannot tell a removal from an
@@ -45,7 +48,7 @@ record StoredRows(
     // The planned time is of the driver's clock, which may be ahead of the server's.
     var since = new TimeSpan(Math.max(0, 1000 * key.planned() - DAY_MICROS), Long.MAX_VALUE);
     TimeSpan times = part.times().isEmpty() ? since : part.times();
-    return presence(Marker.intent(key, 0, part, times, MarkerTables.UNKNOWN_COUNT), part);
+    return presence(Marker.intent(key, 0, part, times, StatementCount.UNKNOWN), part);
   }
 
   Presence presence(Marker marker, Part part) throws SqlFailure, InterruptedException {
@@ -59,7 +62,7 @@ record StoredRows(
       return Presence.ALL;
     } else if (givesUp
         || marker.outline().times().isEmpty() && !marker.hasRowsOf(part)
-        || !Outcomes.awaitLogged(db, table.name())) {
+        || !db.awaitLogged(table.name())) {
       return Presence.UNKNOWN;
     }
     // A WAL that lacks the transaction has lost it, or has been reset and has kept the rows.
@@ -70,7 +73,7 @@ record StoredRows(
   private Presence look(Marker marker, Part part) throws SqlFailure, InterruptedException {
     TableDescription table = db.require(marker.table());
     boolean hasOwnTimes = !part.times().isEmpty() && marker.hasColumnOf(part, FrameHash.TIME);
-    TimeRanges times = ranges(hasOwnTimes ? part.times() : timesOf(marker));
+    TimeRanges times = TimeRanges.of(hasOwnTimes ? part.times() : timesOf(marker));
     TimeRanges kept = times.minus(expired(table));
     if (kept.isEmpty() || !hasOwnTimes && !kept.equals(times)) {
       return Presence.ALL; // the TTL would have removed them anyway
@@ -155,7 +158,7 @@ record StoredRows(
       throws SqlFailure, InterruptedException {
     TimeRanges all = matches.times();
     for (Marker other : others) {
-      all = all.or(ranges(timesOf(other)));
+      all = all.or(TimeRanges.of(timesOf(other)));
     }
     long unexplained =
         db.counts().countVisibleNow(matches.target(), all.hull())
@@ -190,10 +193,6 @@ record StoredRows(
         !isOpen
             ? times.newestMicros()
             : marker.state() == State.COMMITTED ? marker.micros() : Long.MAX_VALUE);
-  }
-
-  static TimeRanges ranges(TimeSpan times) {
-    return TimeRanges.of(times.oldest(), times.newest().plus(1, ChronoUnit.MICROS));
   }
 
   /** A TTL counts from the newest row, or from the clock if that is earlier. */

@@ -21,6 +21,8 @@ import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.HeldFrames;
 import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.StagedWrite;
+import org.questdbsf.staged.insert.StagedInsert;
+import org.questdbsf.staged.insert.StagedRows;
 import org.questdbsf.staged.request.Replaced;
 import org.questdbsf.staged.request.VersionColumn;
 
@@ -57,7 +59,7 @@ public record VersionAppend(
     }
     try {
       StagingSql once = db.withoutRetries();
-      TemporaryTables.drop(once, MarkerTables.startingWith(once, MarkerTables.PREFIX + "append_"));
+      TemporaryTables.drop(once, once.tablesStartingWith(MarkerTables.PREFIX + "append_"));
     } catch (SqlFailure ignored) {
       // The rows are stored, and the next write looks again.
     }

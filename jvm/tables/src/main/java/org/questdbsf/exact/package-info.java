@@ -6,7 +6,7 @@
  * in one {@code Part} for each table. Small writes go through the send loop, between two {@code
  * Marker}s in the {@code MarkerTables}. A larger one is cut into {@code HeldGroups}, which wait on
  * the server as {@code OpenGroups} until their {@code GroupCommit}. What does not fit those becomes
- * {@code StagedRows}, which a {@code StagedInsert} copies.
+ * {@code StagedRows}, which a {@code StagedInsert} copies; see {@code staged.insert}.
  *
  * <p>If a write may be stored already, {@code Outcomes} finds out what has become of each attempt,
  * and {@code Repeats} decides whether one of them is this write. It knows the write by its {@code

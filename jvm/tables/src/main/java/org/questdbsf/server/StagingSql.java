@@ -17,7 +17,9 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.WalGoal;
 import org.questdbsf.metadata.WalMetadata;
+import org.questdbsf.metadata.WalWait;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
@@ -69,6 +71,9 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
   private static final int QUIET_POLLS = 5;
 
   public static final long POLL_MILLIS = 250;
+
+  /** A server that makes no progress for so long, in a commit or with a log, has failed. */
+  public static final long STALL_MILLIS = 60_000;
 
   public StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
     this(sql, host, timeoutMillis, new LogFloors());
@@ -417,6 +422,23 @@ public record StagingSql(SqlOverHttp sql, Endpoint host, long timeoutMillis, Log
         quietPolls = 0;
       }
     }
+  }
+
+  /**
+   * Waits until the transactions that a table has now are visible. False if it is suspended or
+   * stuck.
+   */
+  public boolean awaitLogged(String table) throws SqlFailure, InterruptedException {
+    return WalWait.untilStalled(Wait.doubling(clock(), 1, POLL_MILLIS).atMost(STALL_MILLIS))
+        .ignoringReplay()
+        .await(WalGoal.endOfWal(), WalWait.statusOf(sql(), host(), table))
+        .isCaughtUp();
+  }
+
+  /** The names of the tables that have this prefix. */
+  public List<String> tablesStartingWith(String prefix) throws SqlFailure, InterruptedException {
+    String query = "SELECT table_name FROM tables() WHERE starts_with(table_name, %s)";
+    return rows(query.formatted(literal(prefix))).stream().map(row -> (String) row.get(0)).toList();
   }
 
   /** The partitions in a table's directory that no query sees, and that a drop would delete. */

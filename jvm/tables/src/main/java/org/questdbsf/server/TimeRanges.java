@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TimeSpan;
 
 /**
  * An immutable set of time ranges, such as those that an overwrite replaces. The times are values
@@ -35,6 +36,11 @@ public record TimeRanges(List<Instant> edges) {
     Instant from = start == null || start.isBefore(Instant.EPOCH) ? Instant.EPOCH : start;
     Instant to = end == null || end.isAfter(last) ? last : end;
     return new TimeRanges(from.isBefore(to) ? List.of(from, to) : List.of());
+  }
+
+  /** From the first to the last of some rows. */
+  public static TimeRanges of(TimeSpan times) {
+    return of(times.oldest(), times.newest().plus(1, ChronoUnit.MICROS));
   }
 
   public static TimeRanges before(Instant end) {

@@ -77,7 +77,8 @@ class RepeatedAppendTest extends WithMeters {
   @Test
   void aFeedsRowIsNotTakenForALostInsert() throws Exception {
     createWithIds();
-    gateway.answer(INSERT, new Answer(0, ""));
+    gateway.rule =
+        sent -> sent.contains(INSERT) ? new Answer(0, "") : wasSent(INSERT) ? REFUSAL : null;
     assertUnknown("sf_row_id", "to_uuid(x, 1)");
     gateway.rule = sent -> null;
     sql("INSERT INTO {} (ts, v, sf_row_id) VALUES ('2026-01-12', 0, to_uuid(9, 9))");

@@ -7,8 +7,8 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.Cures;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.write.plan.ExactWrites;
 import org.questdbsf.spark.write.plan.LaneSettings;
 
 /**

@@ -88,16 +88,13 @@ public final class Cures {
     if (options.isSet(SfOption.DEDUP_KEYS)) {
       return addUniqueKey(options);
     }
-    if (ExactWrites.areTurnedOff(options)) {
-      return useExactWrites();
-    }
     return ("To store each row once, write to a new table with %stimestamp=%s, create_table=on and"
             + " exactly_once=on. Earlier rows stay in this one. To keep this table, see"
             + " `questdb-sf manual exactly-once`.")
         .formatted(inBatch ? "format(\"questdb-sf\"), " : "", options.get(SfOption.TIMESTAMP));
   }
 
-  /** The fix for duplicates if {@link ExactWrites#areTurnedOff}. */
+  /** The fix for duplicates that only {@code atomic=off} allows. */
   public static String useExactWrites() {
     return "To store each later row once, remove atomic=off.";
   }

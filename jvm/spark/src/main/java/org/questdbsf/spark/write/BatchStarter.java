@@ -9,7 +9,7 @@ import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.options.TxnOptions;
+import org.questdbsf.spark.write.plan.TxnOptions;
 import org.questdbsf.spark.write.start.MicroBatches;
 import org.questdbsf.spark.write.start.RowIdClaims;
 import org.questdbsf.spark.write.start.SparkRules;

@@ -45,7 +45,7 @@ record WriteChecks(WriteRequest request, RowIdFallback fallback, WriteStaging st
       if (context.isLocal()) {
         request.features().pools().logs().prepare(request.options());
       }
-      return request.isStaged(checked) ? staging.stage(checked) : checked;
+      return request.isStaged() || request.isStaged(checked) ? staging.stage(checked) : checked;
     } catch (InterruptedException e) {
       staging.close();
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));

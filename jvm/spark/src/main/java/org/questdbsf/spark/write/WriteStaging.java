@@ -10,11 +10,11 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.spark.internals.CancellableWait;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.ui.QuestDbTab;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.overwrite.OverwriteMode;
 import org.questdbsf.spark.staged.StagedRun;
+import org.questdbsf.spark.write.plan.ExactWrites;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.rowid.NullIds;
@@ -58,9 +58,11 @@ final class WriteStaging {
         if (!request.overwrites()) {
           CopiedIds.check(request, checked.settings());
         }
-        if (!request.isStaged(checked)) {
-          return checked;
-        }
+      }
+      if (!request.isStaged(checked)) { // an atomic append with markers finishes dead writes too
+        StagedWrite recovery = stagedWrite(checked.settings(), new Replaced.None());
+        CancellableWait.beforeChange(recovery::prepare);
+        return checked;
       }
       prepare(checked.settings());
     }

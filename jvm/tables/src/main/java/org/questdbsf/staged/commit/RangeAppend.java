@@ -19,9 +19,8 @@ import org.questdbsf.staged.rows.Staging;
 
 /**
  * Commits an append: copies the rows from the write's temporary staging table to the user's table,
- * the target, and confirms that they have arrived. An insert that may have run is never repeated,
- * because that could double rows. The write then fails with OUTCOME_UNKNOWN, and keeps the staged
- * rows for the user to compare.
+ * the target, and confirms that they have arrived. If an {@link AppendInsert} stays in doubt, the
+ * write fails with OUTCOME_UNKNOWN, and keeps the staged rows for the user to compare.
  *
  * <p>The append locks the time range of its rows against overwrites by a claim, a record on the
  * server. If the claim stays, a rerun learns from it that the rows may be there already.
@@ -68,8 +67,7 @@ final class RangeAppend {
     long transactionsBefore = db.transactionCount(widenedTarget.name());
     long oldRowsThatStay = countOldRowsThatStay(widenedTarget, times);
     context.steps().accept("inserting rows");
-    context.hold().begin();
-    Outcome sent = sendAppend(copy, parts);
+    Outcome sent = sendAppend(new AppendInsert(context, staging, copy), rows, parts);
     return sent.hasFailed()
         ? sent
         : confirmAppend(copy, times, transactionsBefore, oldRowsThatStay);
@@ -90,20 +88,16 @@ final class RangeAppend {
   }
 
   /** Inserts each part in its own transaction. */
-  private Outcome sendAppend(RowCopy copy, List<TimeRanges> parts) {
+  private Outcome sendAppend(AppendInsert insert, NewRows rows, List<TimeRanges> parts) {
     for (TimeRanges part : parts) {
       try {
-        copy.send(part);
+        insert.send(part);
       } catch (SqlFailure | InterruptedException | SfException e) {
-        // send() throws an SfException only if its insert has not run.
-        boolean hasNotRun =
-            e instanceof SfException || (e instanceof SqlFailure refused && !refused.mayHaveRun());
-        if (hasNotRun && part.equals(parts.get(0))) {
+        if (!insert.mayHaveStored()) {
           return Outcome.stopped(e);
         }
         TimeRanges failedPart = parts.size() > 1 ? part : null;
-        Change change =
-            new Change.Append(copy.rows().count(), failedPart, /* wasAnswered= */ false);
+        Change change = new Change.Append(rows.count(), failedPart, /* wasAnswered= */ false);
         return new Outcome(TargetState.UNKNOWN, change, e);
       }
     }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Wait;
@@ -130,6 +131,20 @@ final class RangeLock implements Ending.Lookup {
     if (storesClaim) {
       claim.update(db, names.claimTable());
     }
+  }
+
+  /**
+   * The start of a FROM clause that yields one row until the next {@link #fence}, and then none.
+   */
+  String guard() throws SqlFailure, InterruptedException {
+    String table = Sql.identifier(names.claimTable());
+    return "(SELECT 1 FROM (SELECT count() n FROM %s) WHERE n = %s) f CROSS JOIN "
+        .formatted(table, db.counts().countFrom(table));
+  }
+
+  /** Keeps delayed statements with an earlier {@link #guard} from storing rows. */
+  void fence() throws SqlFailure, InterruptedException {
+    saveClaim(claim);
   }
 
   /**

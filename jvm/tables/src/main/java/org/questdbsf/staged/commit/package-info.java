@@ -7,10 +7,11 @@
  *   <li>{@code Plan} chooses the way, and {@code OverwriteCommit} finds the facts for an overwrite.
  *   <li>By name: {@code TableCreation} gives the staging table a free name, and {@code
  *       TableOverwrite} replaces the whole table by a {@code TableSwap}.
- *   <li>In place: {@code RangeAppend} adds rows. {@code RangeUpsert} and {@code RangeReplacement}
- *       change {@code LockedTimes}, the latter by {@code DropAndInsert} with its {@code Removal}. A
- *       {@code WriterWatch} notices other writers, takes a {@code LastLook} before a drop, and
- *       tells {@code OtherWriters}, which words the statement's warning.
+ *   <li>In place: {@code RangeAppend} adds rows, by an {@code AppendInsert}. {@code RangeUpsert}
+ *       and {@code RangeReplacement} change {@code LockedTimes}, the latter by {@code
+ *       DropAndInsert} with its {@code Removal}. A {@code WriterWatch} notices other writers, takes
+ *       a {@code LastLook} before a drop, and tells {@code OtherWriters}, which words the
+ *       statement's warning.
  *   <li>{@code VersionUpsert} adds the rows whose stored rows have no higher version.
  *   <li>{@code MergeCommit} checks the rows of a MERGE or an UPDATE for its {@code MergeUpsert}, or
  *       for its {@code MergeRewrite} if it deletes rows.

@@ -343,7 +343,7 @@ public record Ending(
       return "table '%s' may have only a part of the new rows, because adding those %s failed (%s). Table '%s' keeps them all. Copy what is missing, and drop that table."
           .formatted(names.target(), append.failedPart(), reason(), names.staging());
     }
-    return "the outcome of the atomic append to table '%s' is unknown, because its answer was lost (%s). The table gets all %s rows or none, and nothing was repeated. When query_activity() no longer lists the insert, compare the table with table '%s', which keeps the rows, and drop that one."
+    return "the outcome of the atomic append to table '%s' is unknown, because its answer was lost (%s). The table gets all %s rows or none. When query_activity() no longer lists the insert, compare the table with table '%s', which keeps the rows, and drop that one."
         .formatted(names.target(), reason(), append.rows(), names.staging());
   }
 

@@ -201,17 +201,8 @@ public record NewRows(
   public boolean mayBeStoredIn(StagingSql db, TableDescription table, TimeRanges times)
       throws SqlFailure, InterruptedException {
     try {
-      TableDescription source = db.require(staging);
-      for (TimeRanges slice : db.counts().slices(source, times, count, KeyCover.SLICE_ROWS)) {
-        // The server holds the second query's rows in memory.
-        String present =
-            "(SELECT %1$s h FROM %2$s s WHERE %3$s INTERSECT SELECT %1$s h FROM %4$s)"
-                .formatted(
-                    Checksums.hash(table, table.dedupKeys()),
-                    identifier(table.name()),
-                    slice.sql(table),
-                    stagingFromClause(table, slice));
-        if (db.counts().countFrom(present) > 0) {
+      for (TimeRanges slice : slices(db, times)) {
+        if (countStored(db, table, slice, table.dedupKeys()) > 0) {
           return true;
         }
       }
@@ -222,6 +213,41 @@ public record NewRows(
       }
       return true;
     }
+  }
+
+  /** Whether each of these rows within some times equals a row of the table in some columns. */
+  public boolean areStoredIn(
+      StagingSql db, TableDescription table, TimeRanges times, Collection<String> columns)
+      throws SqlFailure, InterruptedException {
+    for (TimeRanges slice : slices(db, times)) {
+      String different =
+          "(SELECT DISTINCT %s h FROM %s)"
+              .formatted(Checksums.hash(table, columns), stagingFromClause(table, slice));
+      if (countStored(db, table, slice, columns) < db.counts().countFrom(different)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private List<TimeRanges> slices(StagingSql db, TimeRanges times)
+      throws SqlFailure, InterruptedException {
+    return db.counts().slices(db.require(staging), times, count, KeyCover.SLICE_ROWS);
+  }
+
+  /** How many different values of some columns both these rows and the table have. */
+  private long countStored(
+      StagingSql db, TableDescription table, TimeRanges slice, Collection<String> columns)
+      throws SqlFailure, InterruptedException {
+    // The server holds the second query's rows in memory.
+    return db.counts()
+        .countFrom(
+            "(SELECT %1$s h FROM %2$s s WHERE %3$s INTERSECT SELECT %1$s h FROM %4$s)"
+                .formatted(
+                    Checksums.hash(table, columns),
+                    identifier(table.name()),
+                    slice.sql(table),
+                    stagingFromClause(table, slice)));
   }
 
   /** Throws unless {@link #areAllStillStaged}. */

@@ -6,7 +6,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.server.StagingSql;
@@ -18,13 +20,17 @@ import org.questdbsf.server.TimeRanges;
  * "numbered" if they carry their attempt in the column {@link Numbering#COLUMN}; if not, all count
  * as valid.
  *
- * @param rowsOfCommittedAttempts includes each copy of a resent row that the table has not merged
+ * @param rows of each committed attempt, with each copy of a resent row that is not merged
  * @param span one range of the designated timestamp, from the first valid row to the last
  * @param hasFailedAttempts whether the table has rows that are not valid
  */
-record StagedAttempts(long rowsOfCommittedAttempts, TimeRanges span, boolean hasFailedAttempts) {
+record StagedAttempts(Map<Long, Long> rows, TimeRanges span, boolean hasFailedAttempts) {
   /** The staged rows of one task attempt, with their first and last stored timestamp. */
-  private record Attempt(Object id, long rows, long first, long last) {}
+  private record Attempt(long id, long rows, long first, long last) {}
+
+  long rowsOfCommittedAttempts() {
+    return rows.values().stream().mapToLong(Long::longValue).sum();
+  }
 
   /** Queries the staging table, given the ids of the committed attempts. */
   static StagedAttempts read(
@@ -33,7 +39,7 @@ record StagedAttempts(long rowsOfCommittedAttempts, TimeRanges span, boolean has
     List<Attempt> staged = queryAttempts(db, table, numbered);
     List<Attempt> valid =
         staged.stream().filter(attempt -> !numbered || committed.contains(attempt.id())).toList();
-    long count = valid.stream().mapToLong(Attempt::rows).sum();
+    Map<Long, Long> rows = valid.stream().collect(Collectors.toMap(Attempt::id, Attempt::rows));
     TimeRanges span = TimeRanges.none();
     for (Attempt attempt : valid) {
       Instant first = TimeRanges.time(attempt.first(), table);
@@ -41,7 +47,7 @@ record StagedAttempts(long rowsOfCommittedAttempts, TimeRanges span, boolean has
       Instant start = span.isEmpty() ? first : span.start();
       span = span.or(TimeRanges.of(start, endExclusive));
     }
-    return new StagedAttempts(count, span, valid.size() < staged.size());
+    return new StagedAttempts(rows, span, valid.size() < staged.size());
   }
 
   /** The attempts that have rows, by their first time. Unnumbered rows count as one attempt. */
@@ -56,7 +62,9 @@ record StagedAttempts(long rowsOfCommittedAttempts, TimeRanges span, boolean has
     for (List<Object> row : db.readAfterReplay(query)) {
       long rows = (Long) row.get(1);
       if (rows != 0) {
-        found.add(new Attempt(row.get(0), rows, (Long) row.get(2), (Long) row.get(3)));
+        found.add(
+            new Attempt(
+                ((Number) row.get(0)).longValue(), rows, (Long) row.get(2), (Long) row.get(3)));
       }
     }
     found.sort(Comparator.comparingLong(Attempt::first));

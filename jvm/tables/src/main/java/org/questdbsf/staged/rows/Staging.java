@@ -86,6 +86,9 @@ public final class Staging {
    */
   private boolean needsCopy;
 
+  /** Set by {@link #awaitRows}. */
+  private Map<Long, Long> rowsByAttempt = Map.of();
+
   /** How many valid rows {@link #awaitRows} has removed for their age. */
   private long expiredRows;
 
@@ -208,6 +211,7 @@ public final class Staging {
     Set<Long> committed = sent.tasks().stream().map(Numbering::attempt).collect(Collectors.toSet());
     StagedAttempts found = StagedAttempts.read(db, asFilled, isNumbered(), committed);
     span = found.span();
+    rowsByAttempt = found.rows();
     NewRows rows = validRows(sent, committed, found);
     requireCountMatches(sent, rows.count());
     inputWasBlank = sent.wasBlank();
@@ -383,6 +387,11 @@ public final class Staging {
 
   public TableDescription asCreated() {
     return asCreated;
+  }
+
+  /** How many rows each committed attempt has staged, if the rows are numbered. */
+  public Map<Long, Long> rowsByAttempt() {
+    return rowsByAttempt;
   }
 
   public TimeRanges span() {

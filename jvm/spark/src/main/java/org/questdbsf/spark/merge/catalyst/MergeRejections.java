@@ -10,8 +10,8 @@ import org.apache.spark.sql.types.IntegralType;
 import org.apache.spark.sql.types.StructField;
 import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.query.WriteTarget;
+import org.questdbsf.spark.write.plan.TxnOptions;
 
 /**
  * Words why a {@link RowChange} cannot run. Programs catch these errors and fall back to an append,

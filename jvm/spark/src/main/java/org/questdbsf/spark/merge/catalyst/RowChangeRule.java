@@ -32,10 +32,10 @@ import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.Trees;
 import org.questdbsf.spark.options.OptionTable;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.query.Targets;
 import org.questdbsf.spark.query.WriteTarget;
 import org.questdbsf.spark.read.catalyst.HiddenIds;
+import org.questdbsf.spark.write.plan.TxnOptions;
 
 /**
  * Turns a MERGE, an UPDATE, or a DELETE with a subquery into a command, which does nothing until

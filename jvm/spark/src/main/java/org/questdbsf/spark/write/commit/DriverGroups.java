@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.questdbsf.exact.HeldGroups;
 import org.questdbsf.exact.Part;
-import org.questdbsf.exact.StagedRows;
+import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.frame.FrameHash;
@@ -25,6 +25,7 @@ import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.lane.Lane;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.TaskLanes;
+import org.questdbsf.staged.insert.StagedRows;
 
 /**
  * The groups of the accepted tasks' frames. Each gets a lane whose log is a temporary file. Not
@@ -196,7 +197,7 @@ final class DriverGroups implements HeldGroups {
         CommitLanes.Staged sent = lanes.stage(own, prefix);
         staged =
             new StagedRows(
-                StagedRows.name(prefix, part.table()),
+                TemporaryTables.stagingName(prefix, part.table()),
                 Map.of(Holding.DRIVER, sent.rows()),
                 sent.dropped());
       }

@@ -12,7 +12,7 @@ import org.questdbsf.exact.HeldRows;
 import org.questdbsf.exact.MarkerTables;
 import org.questdbsf.exact.OpenGroups;
 import org.questdbsf.exact.Part;
-import org.questdbsf.exact.StagedRows;
+import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
@@ -29,6 +29,7 @@ import org.questdbsf.spark.write.lane.Lane;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.questdbsf.spark.write.pool.TaskLanes;
+import org.questdbsf.staged.insert.StagedRows;
 
 /** The rows that all tasks of a batch have held, with the driver's lane. Not thread-safe. */
 public final class DriverRows implements HeldRows, AutoCloseable {
@@ -139,7 +140,9 @@ public final class DriverRows implements HeldRows, AutoCloseable {
       staged.put(
           part.table(),
           new StagedRows(
-              StagedRows.name(holding.stagingPrefix(), part.table()), accepted, dropped));
+              TemporaryTables.stagingName(holding.stagingPrefix(), part.table()),
+              accepted,
+              dropped));
     }
     return staged.get(part.table());
   }

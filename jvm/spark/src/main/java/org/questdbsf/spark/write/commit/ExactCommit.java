@@ -18,7 +18,7 @@ import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.exact.Durability;
 import org.questdbsf.exact.ExactAppend;
 import org.questdbsf.exact.Part;
-import org.questdbsf.exact.StagedRows;
+import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.exact.VersionAppend;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.ConnectionBudget;
@@ -31,18 +31,18 @@ import org.questdbsf.spark.internals.IdleJob;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.monitor.watch.JobWatch;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.lane.Spill;
+import org.questdbsf.spark.write.plan.ExactWrites;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.Route;
 import org.questdbsf.spark.write.plan.TaskSlots;
+import org.questdbsf.spark.write.plan.TxnOptions;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.questdbsf.spark.write.task.SfCommitMessage;
 import org.questdbsf.spark.write.task.TaskResults;
@@ -134,7 +134,7 @@ public final class ExactCommit {
       reservedBytes =
           HeldMemory.shared()
               .reserve(writer(), resultBytes == 0 ? Long.MAX_VALUE : resultBytes / 2);
-      String prefix = StagedRows.newPrefix(EngineContext.shared().clock());
+      String prefix = TemporaryTables.newStagingPrefix(EngineContext.shared().clock());
       holding =
           new Holding(
               tasks,
@@ -386,6 +386,7 @@ public final class ExactCommit {
 
   private void dropStagingTables() {
     ConnectSettings servers = run.settings().config().connectSettings();
-    StagedRows.drop(new SqlOverHttp(servers), servers.endpoints(), holding.stagingPrefix());
+    TemporaryTables.dropStaging(
+        new SqlOverHttp(servers), servers.endpoints(), holding.stagingPrefix());
   }
 }

@@ -2,7 +2,7 @@ package org.questdbsf.spark.write.lane;
 
 import java.util.HashMap;
 import java.util.Map;
-import org.questdbsf.exact.StagedRows;
+import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FrameCopy;
 import org.questdbsf.qwp.frame.StoredFrame;
@@ -13,6 +13,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.report.FrameRows;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.staged.insert.StagedRows;
 import org.questdbsf.staged.rows.Numbering;
 
 /**
@@ -34,7 +35,7 @@ public final class StagingWriter {
   /** Sends a frame to its staging table through the lane, with a number for each row. */
   public void publish(Lane lane, RowRange rows, StoredFrame frame) throws InterruptedException {
     String table = Names.fold(rows.table());
-    String staging = StagedRows.name(prefix, table);
+    String staging = TemporaryTables.stagingName(prefix, table);
     StandIns.addStaging(staging, table);
     lane.tables().declareStaging(rows.table(), staging, settings);
     long before = rowsByTable.merge(table, (long) frame.rows(), Long::sum) - frame.rows();

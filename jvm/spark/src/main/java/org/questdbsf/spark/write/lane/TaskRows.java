@@ -24,7 +24,6 @@ import org.questdbsf.runtime.StandIns;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.options.TxnOptions;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SentRows;
 import org.questdbsf.spark.report.TaskRef;
@@ -32,6 +31,7 @@ import org.questdbsf.spark.write.encode.RowEncoder;
 import org.questdbsf.spark.write.encode.RowFault;
 import org.questdbsf.spark.write.encode.RowRun;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.TxnOptions;
 
 /**
  * Writes one Spark task's rows to its {@linkplain org.questdbsf.spark lane}. All rows go to one

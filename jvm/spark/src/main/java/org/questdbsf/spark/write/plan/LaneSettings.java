@@ -22,7 +22,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.PlannedWrite;

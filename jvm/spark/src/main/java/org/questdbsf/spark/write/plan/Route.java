@@ -5,7 +5,6 @@ import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.rows.Numbering;
 

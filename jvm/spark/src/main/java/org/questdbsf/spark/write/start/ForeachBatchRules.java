@@ -8,10 +8,10 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.spark.options.Cures;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.query.BatchResults;
+import org.questdbsf.spark.write.plan.ExactWrites;
 
 /**
  * The streaming sink's {@link SparkRules} for an append in {@code foreachBatch}.
@@ -42,7 +42,7 @@ record ForeachBatchRules(
                 .formatted(
                     options.target(),
                     onStreamThread
-                        ? Cures.useRowIds(options, true)
+                        ? ExactWrites.cure(options, true)
                         : Cures.addUniqueKey(options))));
   }
 

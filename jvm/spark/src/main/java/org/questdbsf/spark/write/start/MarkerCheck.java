@@ -8,10 +8,10 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.options.TxnOptions;
+import org.questdbsf.spark.write.plan.ExactWrites;
+import org.questdbsf.spark.write.plan.TxnOptions;
 import org.slf4j.Logger;
 
 /** What an exactly-once append asks of the marker tables before its tasks start. */

@@ -19,13 +19,13 @@ import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.internals.Streams.CheckpointKind;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.Cures;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.OptionErrors;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.query.StreamPlan;
 import org.questdbsf.spark.write.plan.EnclosingBatch;
+import org.questdbsf.spark.write.plan.ExactWrites;
 
 /** Refuses unsupported uses of Spark, each with a message that says what to do. */
 public final class SparkRules {
@@ -256,7 +256,7 @@ public final class SparkRules {
             WarningCode.NO_DEDUP_KEYS,
             ("No DEDUP UPSERT KEYS are known for %s. Without deduplication keys, a restart or a"
                     + " retry may store rows twice. %s")
-                .formatted(options.target(), Cures.useRowIds(options, false))));
+                .formatted(options.target(), ExactWrites.cure(options, false))));
   }
 
   /** Rejects row IDs that change with each start. They derive from the checkpoint's ID. */

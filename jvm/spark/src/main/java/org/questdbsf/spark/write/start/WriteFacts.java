@@ -11,12 +11,12 @@ import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.spark.internals.Answer;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.query.BatchResults;
 import org.questdbsf.spark.query.StreamPlan;
 import org.questdbsf.spark.query.StreamPlan.Grouping;
 import org.questdbsf.spark.query.WritePlan;
+import org.questdbsf.spark.write.plan.ExactWrites;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.spark.write.plan.RowPlan;
 

@@ -17,11 +17,10 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.exact.AppendKey;
 import org.questdbsf.exact.BatchHistory;
 import org.questdbsf.exact.ExactAppend;
-import org.questdbsf.exact.StagedRows;
+import org.questdbsf.exact.TemporaryTables;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.spark.options.ExactWrites;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
@@ -32,6 +31,7 @@ import org.questdbsf.spark.write.commit.LargeAppend;
 import org.questdbsf.spark.write.lane.HeldFrame;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
+import org.questdbsf.spark.write.plan.ExactWrites;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.LanePools;
 import org.questdbsf.spark.write.pool.TaskLanes;
@@ -96,7 +96,7 @@ public final class ExactWrite {
             target.share,
             Long.MAX_VALUE,
             null,
-            StagedRows.newPrefix(pools.clock()),
+            TemporaryTables.newStagingPrefix(pools.clock()),
             true,
             varying);
   }
@@ -202,7 +202,7 @@ public final class ExactWrite {
     } finally {
       report = rows.report();
       if (rows.mayHaveStaged() && !append.keepsStagingTables()) {
-        StagedRows.drop(sql, servers.endpoints(), holding.stagingPrefix());
+        TemporaryTables.dropStaging(sql, servers.endpoints(), holding.stagingPrefix());
       }
     }
   }

@@ -1,10 +1,11 @@
-package org.questdbsf.exact;
+package org.questdbsf.staged.insert;
 
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -12,15 +13,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.questdbsf.audit.StatementCount;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.exact.Marker.State;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOnce;
-import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.server.Checksums;
 import org.questdbsf.server.LostInsert;
 import org.questdbsf.server.StagingSql;
@@ -39,18 +40,30 @@ import org.questdbsf.staged.rows.Numbering;
  * @param before their copies in the table; negative if the table was suspended
  * @param micros the server's time, from which on only the statement reads the staging table
  */
-record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long micros) {
+public record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long micros) {
+  /** What has become of a statement whose answer is lost. */
+  public enum Result {
+    STORED,
+    /** It has stored no row, and never will. */
+    VOID,
+    /** It is over, but the table does not show whether it has stored the rows. */
+    ENDED,
+    /** It may have stored the rows, or may still do so. */
+    OPEN
+  }
+
   private static final int WITNESSES = 8;
 
   /** After this time without an answer, the outcome is looked up. The statement may go on. */
   private static final int ANSWER_MILLIS = 600_000;
 
   /** Gives the target the columns that it lacks, and counts the witnesses. */
-  static StagedInsert plan(StagingSql db, StagedRows rows, TableDescription staging, String table)
+  public static StagedInsert plan(
+      StagingSql db, StagedRows rows, TableDescription staging, String table)
       throws SqlFailure, InterruptedException {
     TableDescription target = db.require(table);
     addMissingColumns(db, staging, target);
-    boolean isApplied = Outcomes.awaitLogged(db, target.name());
+    boolean isApplied = db.awaitLogged(target.name());
     target = db.require(table);
     requireSameTypes(staging, target);
     List<Long> attempts = List.copyOf(rows.accepted().keySet());
@@ -66,8 +79,15 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
     return new StagedInsert(rows, uncounted.witnesses, before, now);
   }
 
+  /** For rows without numbers, of which only a statement that has not begun can be judged. */
+  public static StagedInsert withoutWitnesses(StagingSql db, String staging)
+      throws SqlFailure, InterruptedException {
+    return new StagedInsert(new StagedRows(staging, Map.of(), 0), List.of(), -1, db.nowMicros());
+  }
+
   /** Returns whether the target has lacked a staged column. */
-  static boolean addMissingColumns(StagingSql db, TableDescription staging, TableDescription target)
+  public static boolean addMissingColumns(
+      StagingSql db, TableDescription staging, TableDescription target)
       throws SqlFailure, InterruptedException {
     List<String> missing =
         StagedRows.columns(staging).stream()
@@ -80,7 +100,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
   }
 
   /** The server would cast values without a check. */
-  static void requireSameTypes(TableDescription staging, TableDescription target) {
+  public static void requireSameTypes(TableDescription staging, TableDescription target) {
     for (String column : StagedRows.columns(staging)) {
       String staged = staging.columns().get(column);
       String now = target.columnType(column).orElse(staged);
@@ -95,7 +115,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
   }
 
   /** Sends the statement once. */
-  void send(StagingSql db, ConnectSettings settings, TableDescription staging, String table)
+  public void send(StagingSql db, ConnectSettings settings, TableDescription staging, String table)
       throws SqlFailure, SqlOnce.SentFailure, InterruptedException {
     List<String> columns = StagedRows.columns(staging).stream().map(Sql::identifier).toList();
     String insert =
@@ -147,64 +167,65 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
 
   private boolean hasAllRows(StagingSql db, TableDescription staging, TableDescription target)
       throws SqlFailure, InterruptedException {
-    TimeRanges times = StoredRows.ranges(StagedRows.timesIn(db, staging));
+    TimeRanges times = TimeRanges.of(StagedRows.timesIn(db, staging));
     long count = db.counts().countVisibleNow(target, times);
     var matches = RowMatches.of(db, rows, staging, target, times, count, /* hasOwnTimes= */ true);
     return matches.count(values(staging, target), 0) == matches.rows();
   }
 
   /**
-   * Stops the statement from beginning, waits for its end, and judges it.
+   * Waits for the statement's end, and judges it. A fence must have stopped it from beginning.
    *
-   * @param isUntouched tells whether the table has lost no rows since the marker
-   * @return COMMITTED or VOID; else BEGUN if the statement is over, and STAGED if it may not be
+   * @param stagingName the staging table's name now; null if it is missing
+   * @param count of the table, from just before the statement
    */
-  State outcome(StagingSql db, Marker last, SqlOverHttp.Statements<Boolean> isUntouched)
+  public Result outcome(StagingSql db, String stagingName, String target, StatementCount count)
       throws SqlFailure, InterruptedException {
-    fence(db, last.attempt());
     LostInsert lost = new LostInsert(db, rows.stem(), micros);
     if (lost.hasNotBegun()) {
-      return State.VOID;
+      return Result.VOID;
     }
-    TableDescription staging = rows.find(db).orElse(null);
-    String table = db.find(last.table()).map(TableDescription::name).orElse(null);
+    TableDescription staging = StagedRows.find(db, stagingName).orElse(null);
+    String table = db.find(target).map(TableDescription::name).orElse(null);
     if (table == null) {
-      return State.BEGUN; // it cannot reach a later table of that name
+      return Result.ENDED; // it cannot reach a later table of that name
     }
-    if (staging == null || before < 0 || !Outcomes.awaitLogged(db, table)) {
-      return lost.wasEndedByRestart() ? State.BEGUN : State.STAGED;
+    if (staging == null || before < 0 || !db.awaitLogged(table)) {
+      return lost.wasEndedByRestart() ? Result.ENDED : Result.OPEN;
     }
     boolean isOver = lost.wasEndedByRestart(); // first, so that the rows cannot arrive in between
     if (lost.awaitRows(table, () -> hasArrived(db, staging, table))) {
-      return hasTransactionOfItsSize(db, last, staging) ? State.COMMITTED : State.STAGED;
+      return hasTransactionOfItsSize(db, table, count, staging) ? Result.STORED : Result.OPEN;
     } else if (!isOver) {
-      return State.STAGED;
+      return Result.OPEN;
     }
-    return db.require(table).ttl().isEmpty() && isUntouched.run() ? State.VOID : State.BEGUN;
+    return db.require(table).ttl().isEmpty() && isUntouched(db, Names.fold(table), count)
+        ? Result.VOID
+        : Result.ENDED;
+  }
+
+  /** Whether it is the same table, and no row can have been removed from it since a count. */
+  private static boolean isUntouched(StagingSql db, String table, StatementCount since)
+      throws SqlFailure, InterruptedException {
+    StatementCount now = StatementCount.of(db.sql(), db.host(), List.of(table)).get(table);
+    return now != null
+        && now.tableId() == since.tableId()
+        && !now.mayShowRemoval(db.sql(), db.host(), table, since, Long.MAX_VALUE);
   }
 
   private boolean hasArrived(StagingSql db, TableDescription staging, String table)
       throws SqlFailure, InterruptedException {
-    Outcomes.awaitLogged(db, table);
+    db.awaitLogged(table);
     TableDescription target = db.require(table); // with the columns that its log has added
     long rise = copiesIn(db, staging, target) - before;
     return rise > 0 && hasAllRows(db, staging, target) && rise >= copiesAmongAccepted(db, staging);
   }
 
-  /** Renames the staging table, so that a delayed request finds none. */
-  private void fence(StagingSql db, long attempt) throws SqlFailure, InterruptedException {
-    String name = rows.currentName(db).orElse(null);
-    String fenced = rows.stem() + "_" + Long.toHexString(attempt);
-    if (name != null && !name.startsWith(fenced)) {
-      db.rows(statement("RENAME TABLE %s TO %s", name, fenced));
-    }
-  }
-
   /** Tells the statement from a feed of the same rows, in case it has failed on the server. */
-  private boolean hasTransactionOfItsSize(StagingSql db, Marker last, TableDescription staging)
+  private boolean hasTransactionOfItsSize(
+      StagingSql db, String table, StatementCount count, TableDescription staging)
       throws SqlFailure, InterruptedException {
-    String table = db.require(last.table()).name();
-    if (db.transactionCount(table) == last.count().logged() + 1) {
+    if (db.transactionCount(table) == count.logged() + 1) {
       return true;
     }
     return db.counts()
@@ -228,7 +249,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
    * The stored form: the staging table, the accepted and the repeated attempts, the witnesses,
    * their copies and the time.
    */
-  String text() {
+  public String text() {
     return String.join(
         " ",
         rows.stem(),
@@ -246,7 +267,7 @@ record StagedInsert(StagedRows rows, List<Long> witnesses, long before, long mic
   }
 
   /** The result does not know how many rows each attempt has sent. */
-  static StagedInsert parse(String text) {
+  public static StagedInsert parse(String text) {
     String[] words = text.split(" ", -1);
     SortedMap<Long, Long> accepted = new TreeMap<>();
     numbers(words[1]).forEach(attempt -> accepted.put(attempt, 0L));

@@ -1,9 +1,12 @@
-package org.questdbsf.spark.options;
+package org.questdbsf.spark.write.plan;
 
 import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 
 /** The rules for {@code txnAppId} and {@code txnVersion}: they take effect, or are rejected. */
 public final class TxnOptions {

@@ -1,9 +1,14 @@
-package org.questdbsf.spark.options;
+package org.questdbsf.spark.write.plan;
 
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.questdbsf.exact.Durability;
 import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.spark.options.CommitOn;
+import org.questdbsf.spark.options.Cures;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 
 /** The options that decide whether the driver commits an append to a table without keys. */
 public final class ExactWrites {
@@ -20,6 +25,13 @@ public final class ExactWrites {
         && !options.on(SfOption.ATOMIC)
         && !options.isSet(SfOption.LINGER_MILLIS)
         && apply(options.without(SfOption.ATOMIC));
+  }
+
+  /** The fix for a stream's duplicates; see {@link Cures#useRowIds}. */
+  public static String cure(SfOptions options, boolean inBatch) {
+    return areTurnedOff(options) && !options.isSet(SfOption.DEDUP_KEYS)
+        ? Cures.useExactWrites()
+        : Cures.useRowIds(options, inBatch);
   }
 
   /** The setting that rules out one commit by the driver, or that asks for another path. */

@@ -1,4 +1,4 @@
-package org.questdbsf.exact;
+package org.questdbsf.staged.insert;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
@@ -25,7 +25,7 @@ import org.questdbsf.server.TimeRanges;
  * @param slices each is read by one statement
  * @param rows how many rows are looked for
  */
-record RowMatches(
+public record RowMatches(
     StagingSql db,
     StagedRows staged,
     TableDescription staging,
@@ -35,12 +35,12 @@ record RowMatches(
     List<TimeRanges> slices,
     long rows) {
   /** A server hashes so many rows well within its time limit for a query. */
-  static final long SLICE_ROWS = 1_000_000;
+  public static final long SLICE_ROWS = 1_000_000;
 
   private static final long MOST_RANGES = 1024;
 
   /** Takes the number of rows that the target has at these times. */
-  static RowMatches of(
+  public static RowMatches of(
       StagingSql db,
       StagedRows checked,
       TableDescription staging,
@@ -78,7 +78,7 @@ record RowMatches(
   }
 
   /** Those of the columns that the staged rows have. */
-  List<String> staged(List<String> columns) {
+  public List<String> staged(List<String> columns) {
     return columns.stream().filter(name -> staging.columnType(name).isPresent()).toList();
   }
 
@@ -87,7 +87,7 @@ record RowMatches(
    *
    * @param taken how many times all the rows are in the table for other writes
    */
-  long count(List<String> values, int taken) throws SqlFailure, InterruptedException {
+  public long count(List<String> values, int taken) throws SqlFailure, InterruptedException {
     String free = "(m - %s * n)".formatted(taken);
     String each = "CASE WHEN n < %1$s THEN n WHEN %1$s > 0 THEN %1$s ELSE 0L END".formatted(free);
     long sum = 0;

@@ -1,4 +1,4 @@
-package org.questdbsf.exact;
+package org.questdbsf.staged.insert;
 
 import static org.questdbsf.metadata.Sql.identifier;
 import static org.questdbsf.server.StagingSql.statement;
@@ -14,24 +14,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TimeSpan;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
-import org.questdbsf.qwp.frame.FrameHash;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.server.StagingSql;
 import org.questdbsf.staged.rows.Numbering;
-import org.slf4j.Logger;
 
 /**
- * The rows of a {@link Part} in a staging table. Each has the number of its task attempt and its
- * position in that attempt; see {@link Numbering}. The table has no deduplication keys, which would
- * slow every write, so it may also hold rows of failed attempts and copies of resent frames.
+ * The rows of an append in a staging table. Each has the number of its task attempt and its
+ * position in that attempt; see {@link Numbering}. The table may also hold rows of failed attempts
+ * and copies of resent frames.
  *
  * @param stem the table's name, or its start after a fence has renamed the table
  * @param accepted the attempts that count, with the rows that each has sent
@@ -40,9 +33,6 @@ import org.slf4j.Logger;
  */
 public record StagedRows(
     String stem, SortedMap<Long, Long> accepted, long dropped, Set<Long> repeated) {
-  private static final Logger LOG = EscapingLogger.of(StagedRows.class);
-  private static final long DROP_MILLIS = 5_000;
-
   private static final long POSITIONS = 1L << Integer.SIZE;
   private static final String ATTEMPT = Numbering.COLUMN + " / " + POSITIONS;
 
@@ -51,62 +41,31 @@ public record StagedRows(
     this(stem, new TreeMap<>(accepted), dropped, Set.of());
   }
 
-  /** The start of the names of one write's staging tables. */
-  public static String newPrefix(Clock clock) {
-    return TemporaryTables.newName("append", clock);
-  }
-
-  /** The staging table of one table of a write. */
-  public static String name(String prefix, String table) {
-    return "%s_%016x".formatted(prefix, FrameHash.of(Names.fold(table)));
-  }
-
-  /**
-   * Drops the staging tables of a write. What it cannot drop now, a later write drops after a day.
-   */
-  public static void drop(SqlOverHttp sql, List<Endpoint> hosts, String prefix) {
-    boolean wasInterrupted = Thread.interrupted();
-    for (Endpoint host : hosts) {
-      try {
-        StagingSql db = new StagingSql(sql.within(DROP_MILLIS), host, DROP_MILLIS);
-        for (String table : MarkerTables.startingWith(db, prefix)) {
-          db.rows(statement("DROP TABLE IF EXISTS %s", table));
-        }
-      } catch (SqlFailure e) {
-        LOG.info("Cannot drop the staging tables {}* on {}: {}", prefix, host, e.describe());
-      } catch (InterruptedException e) {
-        wasInterrupted = true;
-      }
-    }
-    if (wasInterrupted) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   /** The number of an attempt's row at a position. */
   public static long number(long attempt, long position) {
     return attempt * POSITIONS + position;
   }
 
   /** The table's name now; empty if it is missing. */
-  Optional<String> currentName(StagingSql db) throws SqlFailure, InterruptedException {
+  public Optional<String> currentName(StagingSql db) throws SqlFailure, InterruptedException {
     // A failed task may have created the table again, after a fence had renamed it.
-    return MarkerTables.startingWith(db, stem).stream()
-        .max(Comparator.comparingInt(String::length));
+    return db.tablesStartingWith(stem).stream().max(Comparator.comparingInt(String::length));
   }
 
-  /** Describes the table once all its rows are visible; empty if it is missing or suspended. */
-  Optional<TableDescription> find(StagingSql db) throws SqlFailure, InterruptedException {
-    String name = currentName(db).orElse(null);
+  /** Describes a table once its rows are visible; empty if it is null, missing or suspended. */
+  static Optional<TableDescription> find(StagingSql db, String name)
+      throws SqlFailure, InterruptedException {
     return name != null && db.awaitApplied(name) ? db.findAfterReplay(name) : Optional.empty();
   }
 
-  TableDescription require(StagingSql db) throws SqlFailure, InterruptedException {
-    return find(db).orElseThrow(() -> lost("it was dropped or suspended"));
+  /** Describes the table, under its current name. */
+  public TableDescription require(StagingSql db) throws SqlFailure, InterruptedException {
+    return find(db, currentName(db).orElse(null))
+        .orElseThrow(() -> lost("it was dropped or suspended"));
   }
 
   /** The first and the last timestamp in the table. */
-  static TimeSpan timesIn(StagingSql db, TableDescription table)
+  public static TimeSpan timesIn(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     String query =
         "SELECT min(t), max(t) FROM (SELECT cast(cast(%s AS timestamp) AS long) t FROM %s)";
@@ -118,7 +77,7 @@ public record StagedRows(
   }
 
   /** Checks that the table has every row, and finds the attempts with copies. */
-  StagedRows verified(StagingSql db, TableDescription table)
+  public StagedRows verified(StagingSql db, TableDescription table)
       throws SqlFailure, InterruptedException {
     Set<Long> irregular = new TreeSet<>(accepted.keySet());
     String query =
@@ -188,7 +147,7 @@ public record StagedRows(
   }
 
   /** The columns of the user's rows. */
-  static List<String> columns(TableDescription staging) {
+  public static List<String> columns(TableDescription staging) {
     return staging.columns().keySet().stream()
         .filter(name -> !name.equals(Numbering.COLUMN))
         .toList();
