@@ -390,6 +390,20 @@ def test_an_atomic_append_is_all_or_nothing(spark, days):
     assert spark.table(days.name).dtypes[2:] == [("added", "date")]
 
 
+def test_an_atomic_append_with_a_version_restores_a_dead_overwrite(days):
+    def vanish(request):
+        days.relay.before = lose_request
+        lose_request(request)
+
+    days.create()
+    days.once_before(b"INSERT+ATOMIC", vanish)
+    with pytest.raises(Exception, match="may lack rows"):
+        days.save(days.row(2), "overwrite", replaceWhere=THIRD, reconnect_max_duration_millis=1000)
+    days.relay.before = lambda data: data
+    days.save(days.row(7, day=5), "append", atomic="on", txnAppId=days.table, txnVersion=1)
+    assert days.sums() == [24, 24, 2, 24, 31]
+
+
 @pytest.mark.nightly
 def test_a_restart_after_an_atomic_append_leaves_no_doubt(days):
     def restart(request):

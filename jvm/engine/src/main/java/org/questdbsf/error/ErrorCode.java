@@ -274,7 +274,7 @@ public enum ErrorCode {
       "Keep only one version. The message names both versions and their locations."),
   OUTCOME_UNKNOWN(
       "The connector cannot tell whether a write or a statement took effect, as when the server's"
-          + " response was lost. It was not retried. After `atomic=on`, the table has either all"
+          + " response was lost. After `atomic=on`, the table has either all"
           + " of the new rows or none; this code is also raised if the server confirmed the append,"
           + " but the table does not show the rows. A large first `saveAsTable` may have added only"
           + " some of its rows, if another writer created the table at the same time. If the"

@@ -30,8 +30,11 @@ final class GroupCommit {
   private static final Logger LOG = EscapingLogger.of(GroupCommit.class);
   private static final long POLL_MILLIS = 10;
 
-  /** The next commit waits so long for an answer, so that a distant server delays no round. */
+  /** The next commit waits at most so long for an answer, so that a distant server costs little. */
   private static final long HEAD_START_MILLIS = 25;
+
+  /** Bounds all head starts of a round, during which a driver's death leaves a part of the rows. */
+  private static final long ROUND_MILLIS = 500;
 
   /** Ties the groups to their write. */
   interface Announcer {
@@ -101,11 +104,12 @@ final class GroupCommit {
   /** An interrupt only gives up the order. */
   private void commitInOrder() throws InterruptedException {
     Iterator<OpenGroup> rest = groups.open().iterator();
+    long headStart = Math.min(HEAD_START_MILLIS, ROUND_MILLIS / groups.open().size());
     try {
       while (rest.hasNext()) {
         OpenGroup group = rest.next();
         group.answer(Transaction.Verdict.COMMIT);
-        awaitAnswer(group, HEAD_START_MILLIS);
+        awaitAnswer(group, headStart);
       }
     } finally {
       rest.forEachRemaining(group -> group.answer(Transaction.Verdict.COMMIT));

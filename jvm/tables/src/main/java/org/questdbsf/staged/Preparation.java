@@ -52,9 +52,25 @@ final class Preparation {
     this.listeners = listeners;
   }
 
+  /** A failure of SQL moves on to the next host. */
+  private interface Step<T> {
+    T on(Endpoint host) throws SqlFailure, InterruptedException;
+  }
+
   PreparedWrite run() throws InterruptedException {
+    return onFirstHost(this::prepareOn);
+  }
+
+  /** Only finishes the work of dead writes. */
+  void recover() throws InterruptedException {
+    onFirstHost(host ->
+        new Leftovers(new StagingSql(sql, host, timeoutMillis), request, listeners::warn)
+            .recoverAndListLiveClaims());
+  }
+
+  private <T> T onFirstHost(Step<T> step) throws InterruptedException {
     try {
-      return Retry.within(timeoutMillis).first(sql.server(), hosts, this::prepareOn);
+      return Retry.within(timeoutMillis).first(sql.server(), hosts, host -> attempt(step, host));
     } catch (ConnectFailure e) {
       Obstacle obstacle =
           e.getCause() instanceof SqlFailure cause && cause.denial().isPresent()
@@ -66,33 +82,37 @@ final class Preparation {
     }
   }
 
-  /** Prepares the write on one host, which it then keeps. A ConnectFailure moves on to the next. */
-  private PreparedWrite prepareOn(Endpoint host) throws ConnectFailure, InterruptedException {
+  private <T> T attempt(Step<T> step, Endpoint host) throws ConnectFailure, InterruptedException {
     lastHost = host;
-    String table = request.table();
     try {
-      // Repair a swap that stopped halfway. Do not retry, because another host may be up.
-      SwapRecovery.recover(sql.with(Retry.NEVER), host, table);
-      StagingSql db = new StagingSql(sql, host, timeoutMillis);
-      if (hosts.size() > 1) {
-        requireWritableHost(db);
-      }
-      Leftovers otherWrites = new Leftovers(db, request, listeners::warn);
-      // The result is ignored: live writes are checked when the lock is taken.
-      otherWrites.recoverAndListLiveClaims();
-      TargetTable target =
-          request.isCreation() ? TargetTable.absent(db, table) : TargetTable.existing(db, table);
-      StagedRequest fitted = request.withPartitioning(db, target).fittedTo(target);
-      requireOtherRowsCanSurvive(db, target, fitted);
-      CommitContext context =
-          CommitContext.of(
-              db, target, fitted.names(), otherWrites, hold, listeners::warn, listeners::step);
-      new ValueTable(db, fitted).store();
-      return new PreparedWrite(new WriteScope(fitted, context));
+      return step.on(host);
     } catch (SqlFailure e) {
       anyHostRefused |= e.httpStatus() != 0;
       throw e.on(host);
     }
+  }
+
+  /** Prepares the write on one host, which it then keeps. */
+  private PreparedWrite prepareOn(Endpoint host) throws SqlFailure, InterruptedException {
+    String table = request.table();
+    // Repair a swap that stopped halfway. Do not retry, because another host may be up.
+    SwapRecovery.recover(sql.with(Retry.NEVER), host, table);
+    StagingSql db = new StagingSql(sql, host, timeoutMillis);
+    if (hosts.size() > 1) {
+      requireWritableHost(db);
+    }
+    Leftovers otherWrites = new Leftovers(db, request, listeners::warn);
+    // The result is ignored: live writes are checked when the lock is taken.
+    otherWrites.recoverAndListLiveClaims();
+    TargetTable target =
+        request.isCreation() ? TargetTable.absent(db, table) : TargetTable.existing(db, table);
+    StagedRequest fitted = request.withPartitioning(db, target).fittedTo(target);
+    requireOtherRowsCanSurvive(db, target, fitted);
+    CommitContext context =
+        CommitContext.of(
+            db, target, fitted.names(), otherWrites, hold, listeners::warn, listeners::step);
+    new ValueTable(db, fitted).store();
+    return new PreparedWrite(new WriteScope(fitted, context));
   }
 
   /** Fails on a replica, which refuses to create a table. */

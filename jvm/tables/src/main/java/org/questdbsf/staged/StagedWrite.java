@@ -130,6 +130,11 @@ public final class StagedWrite {
     return prepared;
   }
 
+  /** Only finishes what dead writes have left, for an append that is committed in another way. */
+  public void recover() throws InterruptedException {
+    new Preparation(sql, hosts, timeoutMillis, request, hold, listeners).recover();
+  }
+
   /**
    * Stops the commit or the DELETE as an interrupt does, also one that has yet to begin. Works on
    * any thread, and does not wait.

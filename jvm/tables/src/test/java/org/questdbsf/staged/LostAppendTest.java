@@ -56,7 +56,7 @@ class LostAppendTest extends WithDays {
   void aCommittedInsertIsNotRepeated(String keys) throws Exception {
     create(keys);
     timeOut(Integer.MAX_VALUE, this::sql);
-    append(60_000);
+    append(10_000);
     assertSum(sumAfter(keys));
     assertEquals(1, inserts.size());
     assertEquals(List.of(), warnings);
@@ -77,7 +77,7 @@ class LostAppendTest extends WithDays {
           }
           return proxy.answer(query);
         };
-    append(60_000);
+    append(10_000);
     assertSum(sumAfter(keys));
     assertEquals(2, inserts.size());
   }
@@ -87,13 +87,14 @@ class LostAppendTest extends WithDays {
   void insertsThatNeverArriveLeaveNoDoubt(String keys) {
     create(keys);
     timeOut(Integer.MAX_VALUE, insert -> {});
-    assertRefused("was not changed", () -> append(60_000));
+    assertRefused("was not changed", () -> append(10_000));
     assertSum(120);
   }
 
-  @Test
-  void aBegunInsertIsNotRepeatedBecauseItsRowsAreAbsent() {
-    create("");
+  @ParameterizedTest
+  @ValueSource(strings = {"", KEYS})
+  void aBegunInsertIsNotRepeatedBecauseItsRowsAreAbsent(String keys) {
+    create(keys);
     timeOut(1, this::readOnly);
     SfException error = assertThrows(SfException.class, () -> append(1_000));
     assertEquals(ErrorCode.OUTCOME_UNKNOWN, error.code());
@@ -101,16 +102,24 @@ class LostAppendTest extends WithDays {
   }
 
   @Test
-  void aFeedDoesNotPassForABegunUpsert() throws Exception {
+  void anUpsertDoesNotUndoALaterOne() {
     create(KEYS);
     timeOut(
         1,
         insert -> {
-          readOnly(insert);
-          sql("INSERT INTO {} (ts, k, v) VALUES ('2026-01-12', 'a', 2)");
+          sql(insert);
+          sql("INSERT INTO {} (ts, k, v) VALUES ('2026-01-12', 'a', 1000)");
         });
-    append(1_000);
-    assertSum(126);
-    assertEquals(2, inserts.size());
+    assertEquals(
+        ErrorCode.OUTCOME_UNKNOWN, assertThrows(SfException.class, () -> append(1_000)).code());
+    assertEquals(1124L, sumOf(""));
+  }
+
+  @Test
+  void aColumnThatCannotBeComparedFailsNoHealthyAppend() throws Exception {
+    create("");
+    sql("ALTER TABLE {} ADD COLUMN wide LONG128");
+    append(10_000);
+    assertSum(132);
   }
 }

@@ -60,8 +60,11 @@ final class WriteStaging {
         }
       }
       if (!request.isStaged(checked)) { // an atomic append with markers finishes dead writes too
-        StagedWrite recovery = stagedWrite(checked.settings(), new Replaced.None());
-        CancellableWait.beforeChange(recovery::prepare);
+        StagedWrite write = stagedWrite(checked.settings(), new Replaced.None());
+        CancellableWait.beforeChange(() -> {
+          write.recover();
+          return write;
+        });
         return checked;
       }
       prepare(checked.settings());

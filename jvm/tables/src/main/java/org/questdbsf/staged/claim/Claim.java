@@ -225,7 +225,16 @@ public record Claim(
 
   /** Appends this version to the claim's table. Fails if another write has renamed that table. */
   public void update(StagingSql db, String name) throws SqlFailure, InterruptedException {
-    db.runRepeatable("INSERT INTO %s %s".formatted(identifier(name), row()));
+    db.runRepeatable(insert(name));
+  }
+
+  /** As {@link #update}, but fails if the answer is lost. */
+  public void updateOnce(StagingSql db, String name) throws SqlFailure, InterruptedException {
+    db.rows(insert(name));
+  }
+
+  private String insert(String name) {
+    return "INSERT INTO %s %s".formatted(identifier(name), row());
   }
 
   /**

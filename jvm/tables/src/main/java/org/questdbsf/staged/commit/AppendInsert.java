@@ -3,6 +3,7 @@ package org.questdbsf.staged.commit;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.questdbsf.audit.StatementCount;
@@ -24,10 +25,16 @@ import org.questdbsf.staged.rows.Staging;
 /**
  * Sends the INSERT of a {@link RangeAppend}, and finds out what has become of it if its answer is
  * lost. Without deduplication keys, a {@link StagedInsert} judges that, as for a default append.
- * With keys, the statement is idempotent, so it is sent again unless the table shows its rows.
+ * With keys, it is enough that the table shows the rows. Only a void statement is sent again.
  */
 final class AppendInsert {
   private static final int MOST_ATTEMPTS = 3;
+
+  /** Is made before a statement, and asked after its fence. */
+  private interface Judge {
+    /** Takes the server's time between the last read of the staging table and the statement. */
+    Result since(long micros) throws SqlFailure, InterruptedException;
+  }
 
   private final CommitContext context;
   private final StagingSql db;
@@ -54,63 +61,78 @@ final class AppendInsert {
 
   /** Stores the rows of these times in one transaction. */
   void send(TimeRanges part) throws SqlFailure, InterruptedException {
+    boolean hasEarlierParts = mayHaveStored;
     for (int attempt = 1; ; attempt++) {
-      String guard = context.lock().guard();
-      Statements<Result> judge = table.dedupKeys().isEmpty() ? ofAppend() : ofUpsert(part);
-      SqlFailure lost;
-      boolean mayHaveStoredEarlier = mayHaveStored;
-      if (!context.hold().hasBegun()) {
-        context.hold().begin();
-      }
-      mayHaveStored = true;
-      try {
-        copy.sendFrom(
-            guard + "(SELECT * FROM %s) s".formatted(rows.stagingFromClause(table, part)));
+      Judge judge = table.dedupKeys().isEmpty() ? ofAppend() : ofUpsert(part);
+      String selected =
+          context.lock().guard()
+              + "(SELECT * FROM %s) s".formatted(rows.stagingFromClause(table, part));
+      staging.checks(rows).requireAllStillStaged(); // the last read of the staging table
+      long micros = db.nowMicros();
+      SqlFailure lost = sendOnce(selected).orElse(null);
+      if (lost == null) {
         return;
-      } catch (SfException unsent) {
-        mayHaveStored = mayHaveStoredEarlier;
-        throw unsent;
-      } catch (SqlFailure e) {
-        if (!e.mayHaveRun()) {
-          mayHaveStored = mayHaveStoredEarlier;
-          throw e;
-        }
-        lost = e;
       }
       context.lock().fence();
-      Result result = judge.run();
+      Result result = judge.since(micros);
       if (result == Result.STORED) {
         return;
-      }
-      mayHaveStored = mayHaveStoredEarlier || result != Result.VOID;
-      boolean mayRepeat = result == Result.VOID || !table.dedupKeys().isEmpty();
-      if (!mayRepeat || attempt == MOST_ATTEMPTS) {
+      } else if (result != Result.VOID) {
         throw lost;
       }
-      staging.checks(rows).requireAllStillStaged(); // the server may have crashed
+      mayHaveStored = hasEarlierParts;
+      if (attempt == MOST_ATTEMPTS) {
+        throw lost;
+      } else if (!hasEarlierParts) {
+        context.hold().end();
+      }
+      staging.checks(rows).requireNoValueErased(staging.kept());
     }
   }
 
-  /** Call it just before the statement, and its result after the fence. */
-  private Statements<Result> ofAppend() throws SqlFailure, InterruptedException {
+  /** Returns the failure of a statement that may have run. */
+  private Optional<SqlFailure> sendOnce(String selected) throws SqlFailure, InterruptedException {
+    boolean hasEarlierParts = mayHaveStored;
+    if (!hasEarlierParts) {
+      context.hold().begin();
+    }
+    mayHaveStored = true;
+    try {
+      copy.sendFrom(selected);
+      return Optional.empty();
+    } catch (SqlFailure | SfException e) {
+      if (e instanceof SqlFailure failure && failure.mayHaveRun()) {
+        return Optional.of(failure);
+      }
+      mayHaveStored = hasEarlierParts;
+      throw e;
+    }
+  }
+
+  private Judge ofAppend() throws SqlFailure, InterruptedException {
+    StagedInsert insert = withWitnessesIfPossible();
+    StatementCount count = count();
+    return micros -> insert.sentAfter(micros).outcome(db, rows.staging(), table.name(), count);
+  }
+
+  private StagedInsert withWitnessesIfPossible() throws SqlFailure, InterruptedException {
     Map<Long, Long> attempts = staging.rowsByAttempt();
     Set<Long> repeated = rows.restamped() ? attempts.keySet() : Set.of();
     var staged = new StagedRows(rows.staging(), new TreeMap<>(attempts), 0, repeated);
-    StagedInsert insert =
-        staging.isNumbered()
-            ? StagedInsert.plan(db, staged, staging.asFilled(), table.name())
-            : StagedInsert.withoutWitnesses(db, rows.staging());
-    String name = Names.fold(table.name());
-    StatementCount count =
-        StatementCount.of(db.sql(), db.host(), List.of(name))
-            .getOrDefault(name, StatementCount.UNKNOWN);
-    return () -> insert.outcome(db, rows.staging(), table.name(), count);
+    try {
+      if (staging.isNumbered()) {
+        return StagedInsert.plan(db, staged, staging.asFilled(), table.name());
+      }
+    } catch (SqlFailure e) {
+      if (!e.isStatementError() && !e.isTimeout()) { // as for a column that has no text form
+        throw e;
+      }
+    }
+    return StagedInsert.withoutWitnesses(staged);
   }
 
-  /** As {@link #ofAppend}. */
-  private Statements<Result> ofUpsert(TimeRanges part) throws SqlFailure, InterruptedException {
+  private Judge ofUpsert(TimeRanges part) throws SqlFailure, InterruptedException {
     long before = db.transactionCount(table.name());
-    var lost = new LostInsert(db, rows.staging(), db.nowMicros());
     Collection<String> columns =
         context.target().keepsFirstRowPerKey() ? table.dedupKeys() : table.columns().keySet();
     Statements<Boolean> hasArrived =
@@ -118,11 +140,23 @@ final class AppendInsert {
             db.transactionCount(table.name()) > before
                 && db.awaitLogged(table.name())
                 && rows.areStoredIn(db, table, part.and(staging.span()), columns);
-    return () -> {
+    return micros -> {
+      var lost = new LostInsert(db, rows.staging(), micros);
       if (lost.hasNotBegun()) {
         return Result.VOID;
+      } else if (lost.awaitRows(table.name(), hasArrived)) {
+        return Result.STORED;
       }
-      return lost.awaitRows(table.name(), hasArrived) ? Result.STORED : Result.OPEN;
+      // Any transaction may be this one, whose rows another writer has changed since.
+      return lost.wasEndedByRestart() && db.transactionCount(table.name()) == before
+          ? Result.VOID
+          : Result.OPEN;
     };
+  }
+
+  private StatementCount count() throws SqlFailure, InterruptedException {
+    String name = Names.fold(table.name());
+    return StatementCount.of(db.sql(), db.host(), List.of(name))
+        .getOrDefault(name, StatementCount.UNKNOWN);
   }
 }

@@ -62,7 +62,6 @@ final class RangeAppend {
     List<TimeRanges> parts = atomic ? List.of(TimeRanges.all()) : rows.parts(TimeRanges.all());
     // Each insert reads the claim's table, and so fails if another write has taken the lock.
     RowCopy copy = new RowCopy(db, rows, widenedTarget, temporaryTables.claimTable());
-    staging.checks(rows).requireAllStillStaged();
 
     long transactionsBefore = db.transactionCount(widenedTarget.name());
     long oldRowsThatStay = countOldRowsThatStay(widenedTarget, times);

@@ -144,7 +144,8 @@ final class RangeLock implements Ending.Lookup {
 
   /** Keeps delayed statements with an earlier {@link #guard} from storing rows. */
   void fence() throws SqlFailure, InterruptedException {
-    saveClaim(claim);
+    db.nowMicros(); // waits out an outage
+    claim.updateOnce(db, names.claimTable()); // a delayed copy would fence the next statement
   }
 
   /**

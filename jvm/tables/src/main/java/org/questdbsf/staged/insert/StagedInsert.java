@@ -5,7 +5,6 @@ import static org.questdbsf.server.StagingSql.statement;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -79,10 +78,14 @@ public record StagedInsert(StagedRows rows, List<Long> witnesses, long before, l
     return new StagedInsert(rows, uncounted.witnesses, before, now);
   }
 
-  /** For rows without numbers, of which only a statement that has not begun can be judged. */
-  public static StagedInsert withoutWitnesses(StagingSql db, String staging)
-      throws SqlFailure, InterruptedException {
-    return new StagedInsert(new StagedRows(staging, Map.of(), 0), List.of(), -1, db.nowMicros());
+  /** Of such a statement, only one that has not begun can be judged. */
+  public static StagedInsert withoutWitnesses(StagedRows rows) {
+    return new StagedInsert(rows, List.of(), -1, 0);
+  }
+
+  /** Takes the server's time after a later read of the staging table. */
+  public StagedInsert sentAfter(long laterMicros) {
+    return new StagedInsert(rows, witnesses, before, laterMicros);
   }
 
   /** Returns whether the target has lacked a staged column. */

@@ -35,8 +35,8 @@ final class DriverGroups implements HeldGroups {
   /** Beyond this, one write would take too many of a server's connections. */
   static final int MOST_GROUPS = 64;
 
-  /** This part of the groups may be small, so that the others are in the order of time. */
-  private static final int SPARE_SHARE = 8;
+  /** If connections abound, so many more groups may be small, for the order of time. */
+  private static final int MOST_SPARE_GROUPS = 8;
 
   /** Such a segment takes no space until it is filled, and equal sizes share a pool. */
   private static final long LEAST_SEGMENT_BYTES = 8 << 20;
@@ -59,6 +59,7 @@ final class DriverGroups implements HeldGroups {
   private final int connections;
   private final AtomicInteger openOfAllWrites;
   private final Set<Long> attempts = new HashSet<>();
+  private final int spareGroups;
   private final GroupCutter cutter;
   private int groups;
   private int open;
@@ -74,7 +75,8 @@ final class DriverGroups implements HeldGroups {
     this.folder = folder;
     this.stagingPrefix = stagingPrefix;
     this.connections = connections;
-    this.cutter = new GroupCutter(Math.min(connections, MOST_GROUPS) / SPARE_SHARE);
+    this.spareGroups = Math.max(0, Math.min(connections - MOST_GROUPS, MOST_SPARE_GROUPS));
+    this.cutter = new GroupCutter(spareGroups);
     this.openOfAllWrites =
         OPEN.in(EngineContext.shared())
             .computeIfAbsent(lanes.ofWrite.config().endpoints(), any -> new AtomicInteger());
@@ -115,8 +117,8 @@ final class DriverGroups implements HeldGroups {
   }
 
   private boolean takeConnection() {
-    if (open >= MOST_GROUPS) {
-      obstacle = "it needs over %s groups".formatted(MOST_GROUPS);
+    if (open >= MOST_GROUPS + spareGroups) {
+      obstacle = "it needs over %s groups".formatted(open);
     } else if (symbolBytes > Runtime.getRuntime().maxMemory() / HEAP_SHARE) {
       obstacle = "its symbols take too much of the driver's memory";
     } else if (openOfAllWrites.getAndUpdate(n -> n < connections ? n + 1 : n) >= connections) {
