@@ -6,6 +6,7 @@ import os
 import signal
 import threading
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -64,16 +65,16 @@ def lost_answer(trial: Trial) -> None:
     trial.finish()
 
 
-def lost_commit(trial: Trial) -> None:
+def lost_commit(all_caught: threading.Barrier, trial: Trial) -> None:
     relay = _start_until_commit(trial)
     relay.cut_server()
-    _finish_without_commit(trial, relay)
+    _finish_without_commit(trial, relay, all_caught)
 
 
-def delayed_commit(trial: Trial) -> None:
+def delayed_commit(all_caught: threading.Barrier, trial: Trial) -> None:
     """The first commit reaches the server after the write has ended."""
     relay = _start_until_commit(trial)
-    _finish_without_commit(trial, relay)
+    _finish_without_commit(trial, relay, all_caught)
     relay.deliver()
 
 
@@ -155,14 +156,15 @@ def of(name: str, trials: int) -> Fault:
     """Returns the fault with this name, for so many cells."""
     if name == cells.LOST_EXECUTOR:
         return lost_executor(trials)
+    all_caught = threading.Barrier(trials, timeout=PATIENCE_SECONDS)
     return {
         cells.NONE: none,
         cells.EARLY_RETRY: early_retry,
         cells.RETRY: retry,
         cells.LOST_CONNECTION: lost_connection,
         cells.LOST_ANSWER: lost_answer,
-        cells.LOST_COMMIT: lost_commit,
-        cells.DELAYED_COMMIT: delayed_commit,
+        cells.LOST_COMMIT: partial(lost_commit, all_caught),
+        cells.DELAYED_COMMIT: partial(delayed_commit, all_caught),
         cells.CANCEL_IN_OUTAGE: cancel_in_outage,
         cells.CANCEL_MIDWAY: cancel_midway,
         cells.SPECULATION: speculation,
@@ -193,7 +195,11 @@ def _start_until_commit(trial: Trial) -> CommitRelay:
     return relay
 
 
-def _finish_without_commit(trial: Trial, relay: CommitRelay) -> None:
+def _finish_without_commit(trial: Trial, relay: CommitRelay, all_caught: threading.Barrier) -> None:
+    if (
+        trial.cell.path == cells.GROUPED
+    ):  # Two fences would stage a cell that has not committed yet.
+        all_caught.wait()
     trial.copy_rows()
     relay.cut_client()
     trial.finish()
