@@ -13,6 +13,9 @@
  * type, and {@link org.questdbsf.spark.write.plan.RecordedColumns} fits a plan to those that have
  * one. {@code TextColumns} finds the columns that a table stores as text.
  *
+ * <p>{@code Route} says how the rows reach their table. It follows from {@code ExactWrites} and
+ * {@code TxnOptions}.
+ *
  * <p>To support another Spark type, change {@code SparkType} and {@code TypeChoice} here, {@code
  * write.encode.FieldWriters}, and {@code read.ReadSchema}.
  *
