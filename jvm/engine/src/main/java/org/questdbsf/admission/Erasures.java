@@ -4,11 +4,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.StoredValues;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.QwpLimits;
-import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.qwp.frame.StoredFrame;
 
@@ -18,25 +18,34 @@ import org.questdbsf.qwp.frame.StoredFrame;
  * that {@link RowKeys} cannot compare counts as equal. Blocking.
  *
  * @param columns the omitted ones, which the table must have
- * @param span contains the stored rows to compare with
  */
-public record Erasures(StoredValues server, List<String> columns, TimeSpan span) {
+public record Erasures(StoredValues server, List<String> columns) {
   /** The designated timestamp of such a row, in microseconds; empty if the block has none. */
   public OptionalLong in(TableBlock block) throws SqlFailure, InterruptedException {
-    MessageEncoder encoder = new MessageEncoder();
-    int symbols = block.dictionary().size(); // all count as earlier ones
+    if (!hasValuesNear(block)) {
+      return OptionalLong.empty();
+    }
     for (int from = 0; from < block.rows(); from += QwpLimits.MAX_FRAME_ROWS) {
       int to = Math.min(block.rows(), from + QwpLimits.MAX_FRAME_ROWS);
-      encoder.encode(block, from, to, block.dictionary(), symbols, symbols);
-      OptionalLong found =
-          in(
-              StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
-                  .orElseThrow());
+      OptionalLong found = in(StoredFrame.of(block, from, to));
       if (found.isPresent()) {
-        return found;
+        return server.skipsRepeatedKeys() ? OptionalLong.empty() : found;
       }
     }
     return OptionalLong.empty();
+  }
+
+  /** Most blocks have no value within their time range, which one query shows. */
+  private boolean hasValuesNear(TableBlock block) throws SqlFailure, InterruptedException {
+    String range =
+        "%1$s >= cast(%2$sL AS timestamp) AND %1$s < cast(%3$sL AS timestamp) AND "
+            .formatted(
+                Sql.identifier(server.table().designated().orElseThrow()),
+                block.oldestMicros(0, block.rows()),
+                block.newestMicros(0, block.rows()) + 1);
+    return server.anyRow(
+        new OmittedColumns(server.table(), columns)
+            .valueConditions().stream().map(hasValue -> range + "(" + hasValue + ")").toList());
   }
 
   private OptionalLong in(StoredFrame frame) throws SqlFailure, InterruptedException {
@@ -44,7 +53,6 @@ public record Erasures(StoredValues server, List<String> columns, TimeSpan span)
     List<Integer> rows = // in the order of time, so that each page is fetched once
         IntStream.range(0, frame.rows())
             .filter(keys::hasTime)
-            .filter(row -> span.overlaps(new TimeSpan(keys.micros(row), keys.micros(row))))
             .boxed()
             .sorted(Comparator.comparingLong(keys::micros))
             .toList();

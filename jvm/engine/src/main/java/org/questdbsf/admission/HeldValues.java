@@ -100,7 +100,8 @@ public final class HeldValues {
 
   private void fetch(StoredValues server, String column, long micros)
       throws SqlFailure, InterruptedException {
-    String condition = hasValue(column, server.table().columnType(column).orElseThrow());
+    String condition =
+        OmittedColumns.hasValue("s.", column, server.table().columnType(column).orElseThrow());
     HeldKeys stored =
         keys.computeIfAbsent(Names.fold(column), name -> new HeldKeys(condition, of(name)));
     try {
@@ -156,7 +157,10 @@ public final class HeldValues {
                 time,
                 Sql.identifier(table.name()),
                 Math.max(0, from),
-                table.columnType(column).map(type -> " AND " + hasValue(column, type)).orElse(""));
+                table
+                    .columnType(column)
+                    .map(type -> " AND " + OmittedColumns.hasValue("s.", column, type))
+                    .orElse(""));
     TimeSpan span = TimeSpan.NONE;
     for (String end : List.of("1", "-1")) {
       List<List<Object>> found = server.sql().query(server.host(), rows + end).rows();
@@ -167,16 +171,5 @@ public final class HeldValues {
       span = span.plus(new TimeSpan(micros, micros));
     }
     return span;
-  }
-
-  private static String hasValue(String name, String type) {
-    String column = "s." + Sql.identifier(name);
-    return switch (type) {
-      case "BOOLEAN" -> column + " = true";
-      case "BYTE", "SHORT" -> column + " != 0";
-      // An array cannot be compared with null.
-      default ->
-          (type.endsWith("[]") ? "cast(" + column + " AS varchar)" : column) + " IS NOT NULL";
-    };
   }
 }

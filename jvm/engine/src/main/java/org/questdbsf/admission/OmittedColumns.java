@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.error.Allowed;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.WarningCode;
@@ -62,24 +63,10 @@ public record OmittedColumns(TableDescription table, List<String> names) {
     return names.isEmpty();
   }
 
-  /** Those that would get false or 0, although the rules do not allow that for a null. */
-  public OmittedColumns zeroFilled(ConversionRules rules) {
-    return only(
-        name -> zeroFilledType(name).filter(it -> !rules.zeroForNull().contains(it)).isPresent());
-  }
-
   /** A column's type, if it is one of {@link #ZERO_FILLED}. */
   public Optional<QwpType> zeroFilledType(String column) {
     String type = table.columnType(column).orElseThrow();
     return ZERO_FILLED.stream().filter(one -> one.name().equals(type)).findAny();
-  }
-
-  /** Whether a stream replaces earlier rows. With row IDs or Kafka's keys, only a retry does. */
-  public boolean streamsUpsert() {
-    List<String> keys = table.dedupKeys();
-    return !keys.isEmpty()
-        && !KafkaKeys.areAmong(keys)
-        && keys.stream().noneMatch(TableSpec.ROW_ID::equalsIgnoreCase);
   }
 
   /** Conditions in SQL. A row has a value in some of the columns if it matches any condition. */
@@ -93,7 +80,7 @@ public record OmittedColumns(TableDescription table, List<String> names) {
     for (int i = 0; i < names.size(); i += COLUMNS_PER_CONDITION) {
       conditions.add(
           names.subList(i, Math.min(names.size(), i + COLUMNS_PER_CONDITION)).stream()
-              .map(name -> hasValue(qualifier, name))
+              .map(name -> hasValue(qualifier, name, table.columnType(name).orElseThrow()))
               .collect(Collectors.joining(" OR ")));
     }
     return conditions;
@@ -106,14 +93,16 @@ public record OmittedColumns(TableDescription table, List<String> names) {
     return names.stream().map(Names::fold).map(held::of).reduce(TimeSpan.NONE, TimeSpan::plus);
   }
 
-  private String hasValue(String qualifier, String name) {
+  /** The condition in SQL that a column of this type has a value. */
+  static String hasValue(String qualifier, String name, String type) {
     String column = qualifier + Sql.identifier(name);
-    if (table.columnType(name).orElseThrow().endsWith("[]")) {
-      return "cast(%s AS varchar) IS NOT NULL".formatted(column); // arrays have no IS NULL
-    }
-    return zeroFilledType(name)
-        .map(type -> column + (type == QwpType.BOOLEAN ? " = true" : " != 0"))
-        .orElse(column + " IS NOT NULL");
+    return switch (type) {
+      case "BOOLEAN" -> column + " = true";
+      case "BYTE", "SHORT" -> column + " != 0";
+      // An array cannot be compared with null.
+      default ->
+          (type.endsWith("[]") ? "cast(" + column + " AS varchar)" : column) + " IS NOT NULL";
+    };
   }
 
   /** What to do about an upsert that would erase values, in whole sentences. */
@@ -134,9 +123,15 @@ public record OmittedColumns(TableDescription table, List<String> names) {
         : "";
   }
 
-  /** Logs one warning for all writes and lanes, if the rows may store wrong values. */
-  public void warn(SqlOverHttp sql, Endpoint host, ConversionRules rules) {
-    OmittedColumns risky = streamsUpsert() ? this : zeroFilled(rules);
+  /**
+   * Logs one warning for all writes and lanes, if the rows may store wrong values.
+   *
+   * @param mayErase false if the rows' keys are compared with those of the stored values
+   */
+  public void warn(SqlOverHttp sql, Endpoint host, ConversionRules rules, boolean mayErase) {
+    var values = new ValueRules(table.name(), table, rules.zeroForNull(), Allowed.NONE);
+    boolean erases = mayErase && values.protectsStoredValues();
+    OmittedColumns risky = erases ? this : values.zeroFilled(this);
     if (risky.isEmpty()) {
       return;
     }
@@ -144,7 +139,7 @@ public record OmittedColumns(TableDescription table, List<String> names) {
         "The rows lack the %s. %s Write all columns."
             .formatted(
                 risky,
-                streamsUpsert()
+                erases
                     ? "An upsert replaces the whole row, and erases any value that is stored there."
                     : "New rows get false or 0 there.");
     if (sql.context().warnOnce().isFirst(OmittedColumns.class, host + text)) {

@@ -61,7 +61,10 @@ public final class TableCheck implements AdmissionCheck {
    */
   private static final long SQL_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A failure to record types makes the frames wait for so many attempts, and then only warns. */
+  /**
+   * A failure to record an added column makes the frames wait for so many attempts, and then only
+   * warns. A new table gets no row until it is recorded.
+   */
   private static final int RECORDING_ATTEMPTS = 3;
 
   /** Another machine's clock may be ahead by this much. If it is more, its answers have no age. */
@@ -91,6 +94,7 @@ public final class TableCheck implements AdmissionCheck {
   private volatile Consumer<String> noticeListener = text -> {};
   private volatile boolean warnsOfOmissions = true;
   private volatile List<String> checkedOmissions = List.of();
+  private volatile boolean warnsOfErasures = true;
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -228,6 +232,24 @@ public final class TableCheck implements AdmissionCheck {
     checkedOmissions = columns;
   }
 
+  /** As {@link #leaveOmissions()}, for the values that an upsert could erase. */
+  public void leaveErasures() {
+    warnsOfErasures = false;
+  }
+
+  /** How many columns a table has by the lookup of {@link #take}; 0 if that does not tell. */
+  public int toldColumns(String table) {
+    Told last = told;
+    TableDigests.Digest digest = last == null ? null : last.digests.tables().get(Names.fold(table));
+    return digest == null ? 0 : digest.columns();
+  }
+
+  /** Whether this check has created a table, and must try again to record it. */
+  public boolean isUnrecorded(String table) {
+    KnownTable own = known.find(table);
+    return own != null && own.unrecorded && own.failedRecordings > 0;
+  }
+
   void acknowledged(
       Endpoint host, String name, TableDescription table, long transaction, long now) {
     if (receipts != null) {
@@ -260,6 +282,7 @@ public final class TableCheck implements AdmissionCheck {
     once.existed = existed;
     once.warnsOfOmissions = warnsOfOmissions;
     once.checkedOmissions = checkedOmissions;
+    once.warnsOfErasures = warnsOfErasures;
     try {
       once.require(spec);
       once.admit(endpoint);
@@ -519,7 +542,8 @@ public final class TableCheck implements AdmissionCheck {
   private void record(Endpoint endpoint, KnownTable own, TableSpec spec, TableDescription table)
       throws AdmissionDenied, InterruptedException {
     try {
-      boolean retries = known.isWaiting(own) && own.failedRecordings < RECORDING_ATTEMPTS;
+      boolean retries =
+          own.unrecorded || (known.isWaiting(own) && own.failedRecordings < RECORDING_ATTEMPTS);
       TypeRecorder.update(sql, endpoint, spec, table, own.unrecorded, retries);
     } catch (SqlFailure e) {
       own.failedRecordings++;
@@ -612,7 +636,9 @@ public final class TableCheck implements AdmissionCheck {
     }
     if (warnsOfOmissions && !spec.isPlain() && !spec.isReplay()) {
       List<String> written = spec.columns().stream().map(TableSpec.Column::name).toList();
-      OmittedColumns.of(found, written).except(checkedOmissions).warn(sql, endpoint, spec.rules());
+      OmittedColumns.of(found, written)
+          .except(checkedOmissions)
+          .warn(sql, endpoint, spec.rules(), warnsOfErasures);
     }
   }
 }

@@ -30,7 +30,12 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
 
   /** The digest of a table, and those parts of its state that it leaves out. */
   public record Digest(
-      long value, ReadOnlyPartitions readOnly, long newestMicros, long applied, long logged)
+      long value,
+      ReadOnlyPartitions readOnly,
+      long newestMicros,
+      long applied,
+      long logged,
+      int columns)
       implements Serializable {}
 
   /**
@@ -74,7 +79,12 @@ public record TableDigests(Endpoint host, long epochMillis, Map<String, Digest> 
           digests.put(
               name,
               new Digest(
-                  value, state.readOnly(), state.newestMicros(), log.applied(), log.logged()));
+                  value,
+                  state.readOnly(),
+                  state.newestMicros(),
+                  log.applied(),
+                  log.logged(),
+                  state.table() == null ? 0 : state.table().columns().size()));
         });
     long age = clock.nanoTime() - found.began() - found.nanos();
     return new TableDigests(

@@ -8,6 +8,7 @@ import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.RecordedTypes.NewColumn;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableNotes;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -37,7 +38,11 @@ final class TypeRecorder {
       boolean created,
       boolean retries)
       throws SqlFailure, InterruptedException {
-    if (spec.sparkTypes() == null || !created && spec.rules().refusesNewColumns()) {
+    if (spec.sparkTypes() == null) {
+      return;
+    }
+    TableNotes.among(spec.sparkTypes()).record(sql.within(ANSWER_MILLIS), endpoint, table, created);
+    if (!created && spec.rules().refusesNewColumns()) {
       return;
     }
     Map<String, String> existing = new HashMap<>();

@@ -21,11 +21,11 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.frame.StoredColumn;
 import org.questdbsf.qwp.frame.StoredFrame;
 
-/** Applies the {@link PlainRules} in the send loop, for a spec that has {@link UncheckedRows}. */
+/** Applies the {@link ValueRules} in the send loop, for a spec that has {@link UncheckedRows}. */
 final class UncheckedFrames {
   private final TableSpec spec;
   private final UncheckedRows unchecked;
-  private final PlainRules rules;
+  private final ValueRules rules;
   private final HeldValues held;
 
   private record Rule(String column, IntPredicate rejects, Supplier<SfException> error) {}
@@ -33,7 +33,7 @@ final class UncheckedFrames {
   UncheckedFrames(TableSpec spec, TableDescription table, HeldValues held) {
     this.spec = spec;
     this.unchecked = spec.rules().unchecked();
-    this.rules = new PlainRules(spec.table(), table, unchecked.zeros(), unchecked.allowed());
+    this.rules = new ValueRules(spec.table(), table, unchecked.zeros(), unchecked.allowed());
     this.held = held;
   }
 
@@ -78,7 +78,7 @@ final class UncheckedFrames {
 
   private List<Rule> rulesFor(StoredFrame frame) {
     List<Rule> all = new ArrayList<>();
-    PlainRules.otherKeys(spec, rules.table())
+    ValueRules.otherKeys(spec, rules.table())
         .ifPresent(error -> all.add(new Rule(null, row -> true, () -> error)));
     Map<String, StoredColumn> columns = new HashMap<>();
     for (StoredColumn column : frame.columns()) {

@@ -17,10 +17,10 @@
  *       finds the rows that the table would discard, and {@code FaultText} and {@code MissingKeys}
  *       say why a row was rejected. {@link org.questdbsf.admission.TypeChange} advises another type
  *       for a column that is too narrow, or is a {@link org.questdbsf.admission.TextColumn}.
- *   <li>{@link org.questdbsf.admission.PlainRules} keep a plain sender from inventing or erasing
- *       the {@link org.questdbsf.admission.HeldValues}, whose {@code HeldKeys} are compared as
- *       {@code RowKeys}. {@code UncheckedFrames} applies the rules to the rows of an outage. {@link
- *       org.questdbsf.admission.Erasures} compares the keys of a restarted stream.
+ *   <li>{@link org.questdbsf.admission.ValueRules} keep all writes from inventing or erasing the
+ *       {@link org.questdbsf.admission.HeldValues}, whose {@code HeldKeys} are compared as {@code
+ *       RowKeys}. {@code UncheckedFrames} applies the rules to the rows of an outage. {@link
+ *       org.questdbsf.admission.Erasures} compares the keys of a stream's rows.
  *   <li>{@link org.questdbsf.admission.TableDigests} pass a lookup on to other processes, and
  *       {@link org.questdbsf.admission.Receipts} keep the transactions that were acknowledged.
  * </ol>

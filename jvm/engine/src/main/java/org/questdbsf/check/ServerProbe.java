@@ -29,7 +29,7 @@ import org.questdbsf.runtime.Wait;
  */
 public final class ServerProbe {
   /** How long a probe may take if somebody waits for its answer. */
-  static final long MILLIS = 5000;
+  public static final long MILLIS = 5000;
 
   private static final long OTHER_SCHEME_MILLIS = 3000;
   private static final long CLOSE_MILLIS = 100;

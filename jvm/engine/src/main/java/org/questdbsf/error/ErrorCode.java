@@ -244,10 +244,10 @@ public enum ErrorCode {
           + " `allow=AMBIGUOUS_LOCAL_TIME`, which stores both at the first occurrence."),
 
   ROWS_MERGED(
-      "Different rows of a staged write or of one JSON message have the same timestamp and"
-          + " deduplication keys, so the table would keep only one of them.",
-      "Add a key that tells the rows apart, or set `version_column`. With `allow`, the last row"
-          + " that a task sends wins."),
+      "Different rows of one write or micro-batch have the same timestamp and deduplication keys,"
+          + " and no defined order, so the table would keep only one of them.",
+      "Add a key that tells the rows apart, or set `version_column`, and run the write again. With"
+          + " `allow`, the row that arrives last wins."),
 
   NULL_DEDUP_KEY(
       "A JSON message lacks the field of a deduplication key, or an appended row has a null"

@@ -8,6 +8,6 @@ public enum Reason implements Fact {
   CANCELLED,
   /** TABLE_MISMATCH: the table was altered, dropped or recreated during a staged write. */
   TABLE_ALTERED,
-  /** CONFIG_MISSING: the message asks the user to choose among several timestamp columns. */
+  /** CONFIG_MISSING: the message asks the user to choose the designated timestamp. */
   SEVERAL_TIMESTAMPS
 }

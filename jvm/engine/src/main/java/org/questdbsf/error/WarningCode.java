@@ -64,11 +64,7 @@ public enum WarningCode {
       "An at-least-once write sent rows again, or its rerun would, and the table does not"
           + " deduplicate them.",
       "Check the table for duplicates. To prevent them, see `exactly-once.md`."),
-  ROWS_MERGED(
-      Kind.LOSS,
-      "New rows replaced each other, because they have the same timestamp and deduplication keys.",
-      "Add a key that tells them apart, and write them again. If they are corrections, set"
-          + " `version_column`."),
+
   DEDUP_KEYS_ENABLED(
       Kind.RISK,
       "The server created the table without deduplication keys, and the connector has enabled"
@@ -80,9 +76,9 @@ public enum WarningCode {
       "Follow the steps in the message, and use `commit_on=ack` for upserts."),
   COLUMNS_OMITTED(
       Kind.RISK,
-      "The rows lack some of the table's columns, and the write was not rejected, as when a column"
-          + " is added while a stream runs. An upsert erases values there, and a BOOLEAN, BYTE or"
-          + " SHORT gets false or 0.",
+      "The rows lack some of the table's columns, and the write was not rejected. A BOOLEAN, BYTE"
+          + " or SHORT that is added while a stream runs gets false or 0. An upsert whose user may"
+          + " not read the table erases values there.",
       "Write all columns."),
   NULL_ROW_ID(
       Kind.RISK,

@@ -105,7 +105,7 @@ public final class RecordedPartitioning {
     return all.stream().filter(entry -> entry.column().equals(KEY)).findAny();
   }
 
-  private static RecordedEntry entry(Partitioning partitioning) {
+  static RecordedEntry entry(Partitioning partitioning) {
     return partitioning.entries().isEmpty()
         ? new RecordedEntry(KEY, "NONE", null)
         : new RecordedEntry(KEY, String.join(",", partitioning.entries()), TYPE);

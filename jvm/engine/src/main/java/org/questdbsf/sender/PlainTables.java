@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.questdbsf.admission.PlainRules;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableRules;
 import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.ValueRules;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.convert.UncheckedRows;
 import org.questdbsf.deliver.Delivery;
@@ -193,7 +193,7 @@ final class PlainTables {
       return Verdict.UNCHECKED;
     }
     if (known.keysUnchecked) {
-      SfException error = PlainRules.otherKeys(known.recorded, state.table()).orElse(null);
+      SfException error = ValueRules.otherKeys(known.recorded, state.table()).orElse(null);
       if (error != null) {
         return new Verdict(error, true);
       }
@@ -291,7 +291,7 @@ final class PlainTables {
     boolean exists = connected && check.checkNow(request);
     if (exists) {
       SfException error =
-          PlainRules.otherKeys(spec, check.facts(spec.table()).orElse(null)).orElse(null);
+          ValueRules.otherKeys(spec, check.facts(spec.table()).orElse(null)).orElse(null);
       if (error != null) {
         throw error;
       }

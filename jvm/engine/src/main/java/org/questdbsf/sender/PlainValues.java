@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.admission.HeldValues;
 import org.questdbsf.admission.HeldValues.Effect;
 import org.questdbsf.admission.KnownTables;
-import org.questdbsf.admission.PlainRules;
 import org.questdbsf.admission.RowKeys;
 import org.questdbsf.admission.TableSpec.Origin;
+import org.questdbsf.admission.ValueRules;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.SfException;
@@ -30,7 +30,7 @@ import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.sender.RowValidator.Rows;
 
 /**
- * Applies the {@link PlainRules} to the rows of one table. They protect the columns that the table
+ * Applies the {@link ValueRules} to the rows of one table. They protect the columns that the table
  * had at its first use, and those that this sender has written. So a column that someone else adds
  * does not stop a running sender. Producer's thread only.
  */
@@ -79,7 +79,7 @@ final class PlainValues {
   // Valid for one block's columns and one description.
   private Layout prepared = new Layout(null);
   private TableState state;
-  private PlainRules rules;
+  private ValueRules rules;
   private final List<Guarded> guarded = new ArrayList<>();
   private final List<Integer> suspects = new ArrayList<>(); // new without a null, or not text
   private final List<String> added = new ArrayList<>(); // new columns that have not passed yet
@@ -279,7 +279,7 @@ final class PlainValues {
     follow(table);
     prepared = new Layout(next);
     state = now;
-    rules = new PlainRules(next.table(), table, zeros, allowed);
+    rules = new ValueRules(next.table(), table, zeros, allowed);
     suspects.clear();
     added.clear();
     Map<String, Integer> places = new HashMap<>();

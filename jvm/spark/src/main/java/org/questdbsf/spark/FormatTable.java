@@ -18,6 +18,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.advice.statement.FormatWrite;
 import org.questdbsf.spark.advice.statement.ReadCorrection;
 import org.questdbsf.spark.advice.statement.UnplannedWrite;
+import org.questdbsf.spark.catalog.SecondChoice;
 import org.questdbsf.spark.catalog.table.TableProperties;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.Streams;
@@ -53,6 +54,7 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
   private final Transform[] partitioning;
   private final Map<String, String> options;
   private final FormatWrite stated;
+  private final SecondChoice choice;
   private ReadTable source;
   private SfTable sink;
   private volatile boolean streaming;
@@ -60,8 +62,11 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
   FormatTable(StructType schema, Transform[] partitioning, Map<String, String> options) {
     this.schema = schema;
     this.partitioning = partitioning;
-    this.options =
-        SinkException.raised(() -> TableProperties.withPartitionColumns(options, partitioning));
+    this.choice =
+        new SecondChoice(
+            SinkException.raised(
+                () -> TableProperties.withPartitionColumns(options, partitioning)));
+    this.options = choice.isSecondWrite() ? choice.ofWrite() : choice.options();
     this.stated = new FormatWrite(this.options, schema);
   }
 
@@ -162,7 +167,11 @@ final class FormatTable implements SupportsRead, WriteTarget, ReportsSinkMetrics
       throw SinkException.of(SparkRules.continuous());
     }
     UnplannedWrite.clear();
-    return sink().newWriteBuilder(info, plan);
+    return choice.isSecondWrite()
+        ? SinkException.raised(() -> choice.replacing(sink(), info, plan))
+        : sink()
+            .newWriteBuilder(
+                info, plan, write -> choice.watched(write, sink(), info.schema(), plan));
   }
 
   @Override

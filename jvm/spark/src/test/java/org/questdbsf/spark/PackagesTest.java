@@ -44,6 +44,7 @@ class PackagesTest {
       write.encode        internals options write.plan
       write.history       losses
       write.rowid         internals options query report write.plan
+      write.keys          internals options write.plan write.rowid
       write.start         deadletter internals options query report write.plan
       advice              write.encode write.plan
       catalog.table       catalog.catalyst internals options read report write.plan write.rowid write.start
@@ -59,20 +60,20 @@ class PackagesTest {
       sql                 catalog.table internals options read report
       monitor             checks.views deadletter error internals internals.ui losses monitor.state monitor.watch options query report staged write.history write.plan write.start
       parse               error json.frame options write.plan
-      write.lane          deadletter.executor options report write.encode write.plan write.rowid
+      write.lane          deadletter.executor options report write.encode write.plan write.rowid write.keys
       driver              command monitor options report
       monitor.executor    options report write.lane write.plan
       monitor.ui          internals internals.ui monitor monitor.state options report
       overwrite           catalog.table error internals monitor monitor.state monitor.ui options overwrite.catalyst read read.catalyst staged write.plan
       write.pool          deadletter.executor monitor.executor options report write.lane write.plan
-      write.task          deadletter.executor error internals json monitor.watch options query report write.encode write.lane write.plan write.pool write.rowid write.start
+      write.task          deadletter.executor error internals json monitor.watch options query report write.encode write.lane write.plan write.pool write.rowid write.start write.keys
       deadletter.write    deadletter.executor error json report write.encode write.plan write.pool write.task
       json.write          json options write.encode write.plan write.rowid write.task
       write.gather        internals monitor options query report write.plan write.task
       write.commit        deadletter error internals monitor monitor.executor monitor.watch options report write.gather write.history write.lane write.plan write.pool write.task
-      write               deadletter deadletter.executor deadletter.write error internals json json.write losses monitor monitor.executor monitor.state monitor.ui monitor.watch options overwrite query read report staged write.commit write.encode write.gather write.lane write.plan write.pool write.rowid write.start write.task
+      write               deadletter deadletter.executor deadletter.write error internals json json.write losses monitor monitor.executor monitor.state monitor.ui monitor.watch options overwrite query read report staged write.commit write.encode write.gather write.lane write.plan write.pool write.rowid write.start write.task write.keys
       advice.statement    error internals options read.catalyst write write.plan write.start
-      checks              deadletter.write internals json monitor monitor.state monitor.watch options report write write.commit write.encode write.lane write.plan write.task
+      checks              deadletter.write json monitor monitor.state monitor.watch options report write write.commit write.plan write.task
       store               checks deadletter.executor monitor.executor options report write.lane write.plan write.pool
       wiring              advice checks store write write.encode write.plan write.pool
       merge               catalog.table error internals merge.catalyst options overwrite query read staged wiring write

@@ -85,9 +85,11 @@ class ValueRulesTest {
   }
 
   @Test
-  void theLastRowOfAnAppendStillWinsIfItIsStagedForTheCheck() {
+  void anAppendThatIsStagedForTheCheckHasTheRulesOfAnyAppend() {
     create("INT", "7", KEYS);
-    append(TS + ", 2L id, explode(array(1, 2)) w", Map.of("atomic_max_bytes", "1"));
+    String rows = TS + ", 2L id, explode(array(1, 2)) w";
+    fails(() -> append(rows, Map.of()), "ROWS_MERGED", "No row was stored");
+    append(rows, Map.of("atomic_max_bytes", "1", "allow", "ROWS_MERGED"));
     assertEquals("[[1, 7, null], [2, null, 2]]", stored("id, v, w"));
   }
 
@@ -159,6 +161,60 @@ class ValueRulesTest {
     sql("ALTER TABLE @ DROP COLUMN open");
     fails(() -> start(inForeachBatch).processAllAvailable(), "COLUMNS_OMITTED");
     assertEquals("[[1, 7], [2, null], [3, null], [4, null]]", stored("id, v"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, v", "true, v", "false, added", "true, added"})
+  void aRunningStreamStopsBeforeItErasesALaterValue(boolean inForeachBatch, String column)
+      throws Exception {
+    create("INT", "null", KEYS);
+    if (column.equals("added")) {
+      sql("ALTER TABLE @ DROP COLUMN v");
+    }
+    feed(2);
+    StreamingQuery running = start(inForeachBatch);
+    running.processAllAvailable();
+    sql("ALTER TABLE @ ADD COLUMN added INT");
+    sql("UPDATE @ SET %s = 7 WHERE id = 1".formatted(column));
+    feed(3);
+    running.processAllAvailable();
+    feed(1);
+    fails(running::processAllAvailable, "COLUMNS_OMITTED", "would erase");
+    assertEquals("[[1, 7], [2, null], [3, null]]", stored("id, " + column));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "INT, 7, 0 n, would erase",
+    "BOOLEAN, true, 0 n, nulls_boolean=zero",
+    "VARCHAR, 7::VARCHAR, 2.5D v, as text"
+  })
+  void aRoutedStreamHasTheRulesOfAnyOther(String type, String value, String column, String words)
+      throws Exception {
+    create(type, value, KEYS);
+    final String before = stored("*");
+    feed(1);
+    StreamingQuery routed =
+        SESSION
+            .readStream()
+            .schema("id LONG")
+            .parquet(source)
+            .selectExpr(TS, "id", column, "'%s' target".formatted(table))
+            .writeStream()
+            .format("questdb-sf")
+            .options(
+                Map.of(
+                    "addr",
+                    addr,
+                    "timestamp",
+                    "ts",
+                    "table_column",
+                    "target",
+                    "checkpointLocation",
+                    checkpoint))
+            .start();
+    fails(routed::processAllAvailable, words);
+    assertEquals(before, stored("*"));
   }
 
   @Test

@@ -35,6 +35,31 @@ public final class CellHash {
     };
   }
 
+  /** Continues the hashes of consecutive rows, as {@link #add} does for one. */
+  public static void addAll(long[] hashes, ColumnBuffer column, int from, int to) {
+    if (column.type() == QwpType.SYMBOL
+        || !(column.rows.store() instanceof FixedStore fixed)
+        || fixed.width != Long.BYTES) {
+      for (int row = from; row < to; row++) {
+        hashes[row - from] = add(hashes[row - from], column, row);
+      }
+      return;
+    }
+    long factor = column.type() == QwpType.TIMESTAMP ? 1000 : 1;
+    for (int row = from; row < to; row++) {
+      long word =
+          column.rows.hasValue(row)
+              ? LittleEndian.getLong(fixed.data, row * Long.BYTES) * factor
+              : NULL;
+      hashes[row - from] = mix(hashes[row - from], word);
+    }
+  }
+
+  /** The start of a hash that must differ for each name. */
+  public static long of(String name) {
+    return name.chars().asLongStream().reduce(0, CellHash::mix);
+  }
+
   static long add(long before, byte[] bytes, int from, int to) {
     long hash = mix(before, to - from);
     int at = from;

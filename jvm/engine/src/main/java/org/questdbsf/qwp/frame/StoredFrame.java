@@ -7,6 +7,8 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.TableBlock;
 
 /** A message with one table, indexed in place. Valid while its bytes do not change. */
 public final class StoredFrame {
@@ -46,6 +48,14 @@ public final class StoredFrame {
   /** Indexes a message of this client that carries all its symbols. */
   public static StoredFrame selfContained(byte[] message) {
     return of(message, 0, message.length, id -> null).orElseThrow();
+  }
+
+  /** Encodes and indexes some rows of a block, at most those of one frame. */
+  public static StoredFrame of(TableBlock block, int from, int to) {
+    MessageEncoder encoder = new MessageEncoder();
+    int symbols = block.dictionary().size(); // all count as earlier ones
+    encoder.encode(block, from, to, block.dictionary(), symbols, symbols);
+    return of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8).orElseThrow();
   }
 
   /** The earliest designated timestamp in microseconds; the largest long if the server sets it. */

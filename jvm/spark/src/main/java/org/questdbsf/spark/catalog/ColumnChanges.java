@@ -269,7 +269,7 @@ public final class ColumnChanges {
     if (!add.isNullable() && type.hasNull()) {
       throw TableDefinition.notNull(name);
     }
-    if (ZeroFills.areForbidden(options, type.type())
+    if (ZeroFills.rules(options, /* table= */ null).needsValue(type.type())
         && server.run((sql, host) -> new StoredValues(sql, host, table).mayHaveRows())) {
       String inQuestDb =
           "ALTER TABLE %s ADD COLUMN %s %s"

@@ -54,6 +54,7 @@ import org.questdbsf.spark.write.plan.TxnOptions;
 import org.questdbsf.spark.write.rowid.NullIds;
 import org.questdbsf.spark.write.start.DryRun;
 import org.questdbsf.spark.write.start.SparkRules;
+import org.questdbsf.spark.write.start.TimeChoice.Occasion;
 import org.questdbsf.staged.ending.Rollback;
 import org.questdbsf.staged.request.IfNameTaken;
 import org.questdbsf.staged.request.Replaced;
@@ -71,7 +72,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   /**
    * The option by which a statement that is run again says that its {@link TimeTrial} has failed.
    */
-  private static final String TRIED = "__time_was_tried";
+  static final String TRIED = "__time_was_tried";
 
   private final SparkSession session = SparkSession.active();
   private final boolean ifAbsent = PlanLookup.ignoresExisting();
@@ -211,7 +212,9 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     TableDescription target = replaced;
     if (replaced == null || isWhole) {
       rows = plan.rows().get().orElse(null);
-      define(info.schema());
+      define(
+          info.schema(),
+          given.remove(TRIED) == null ? Occasion.WRITE : Occasion.WRITE_WITHOUT_TRIAL);
       // A partial overwrite creates its table empty, because other jobs may bring their rows at
       // once.
       target =
@@ -329,15 +332,14 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     if (definition == null) {
       return batch;
     }
-    trial = definition.trial().map(bounds -> new TimeTrial(batch, bounds)).orElse(null);
+    trial = definition.trial().map(bounds -> new TimeTrial(batch, bounds, () -> {})).orElse(null);
     if (trial == null) {
       definition.logChoice();
     }
     return trial == null ? batch : trial;
   }
 
-  private void define(StructType columns) {
-    boolean tried = given.remove(TRIED) != null;
+  private void define(StructType columns, Occasion occasion) {
     if (replaced != null && (!replaced.walEnabled() || !replaced.isPartitioned())) {
       throw notReplaced(); // the catalog creates no such table
     }
@@ -357,7 +359,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
       StructField ids = NullIds.withColumn(new StructType()).fields()[0];
       all = columns.add(ids.name(), ids.dataType(), /* nullable= */ true, ids.metadata());
     }
-    definition = new TableDefinition(options, name, all, given, rows, replaced, tried);
+    definition = new TableDefinition(options, name, all, given, rows, replaced, occasion);
     if (replaced != null && !definition.agreesWith(replaced)) {
       throw notReplaced();
     }
@@ -426,7 +428,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     try {
       if (write == null) {
         given = stated(Map.of());
-        define(schema);
+        define(schema, Occasion.DEFINITION);
         definition.checkNulls();
         create(null, false);
       }

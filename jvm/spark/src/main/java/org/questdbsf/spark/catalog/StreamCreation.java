@@ -18,6 +18,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.query.StreamPlan;
 import org.questdbsf.spark.write.start.SparkRules;
 import org.questdbsf.spark.write.start.StreamRehearsal;
+import org.questdbsf.spark.write.start.TimeChoice;
 
 /**
  * Creates the table of a first {@code toTable} from the stream's options.
@@ -102,7 +103,8 @@ public record StreamCreation(CatalogOptions catalog, String name, Map<String, St
   }
 
   private TableDefinition define(StructType columns, Map<String, String> given) {
-    return new TableDefinition(catalog, name, columns, given, null, null, false);
+    return new TableDefinition(
+        catalog, name, columns, given, null, null, TimeChoice.Occasion.WRITE);
   }
 
   /** As in Spark's own CREATE TABLE. Otherwise NOT NULL would decide among several times. */

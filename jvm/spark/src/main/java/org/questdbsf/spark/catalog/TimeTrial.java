@@ -1,6 +1,7 @@
 package org.questdbsf.spark.catalog;
 
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -25,9 +26,12 @@ final class TimeTrial implements BatchWrite {
   private final BatchWrite write;
   private final Bounds bounds;
   private final LongAccumulator unfit = SparkSession.active().sparkContext().longAccumulator();
+  private final Runnable onFailure;
   private boolean failed;
 
-  TimeTrial(BatchWrite write, Bounds bounds) {
+  /** Takes what follows the abort of a failed trial. */
+  TimeTrial(BatchWrite write, Bounds bounds, Runnable onFailure) {
+    this.onFailure = onFailure;
     this.write = write;
     this.bounds = bounds;
   }
@@ -51,7 +55,8 @@ final class TimeTrial implements BatchWrite {
   public void commit(WriterCommitMessage[] messages) {
     failed = !unfit.isZero();
     if (failed) {
-      abort(messages);
+      write.abort(messages);
+      onFailure.run();
     } else {
       write.commit(messages);
     }
@@ -59,7 +64,9 @@ final class TimeTrial implements BatchWrite {
 
   @Override
   public void abort(WriterCommitMessage[] messages) {
-    write.abort(messages);
+    if (!failed) { // Spark also aborts a commit that has thrown
+      write.abort(messages);
+    }
   }
 
   @Override
@@ -98,9 +105,11 @@ final class TimeTrial implements BatchWrite {
 
     private boolean fits(InternalRow row) {
       int at = bounds.ordinal();
-      return !row.isNullAt(at)
-          && row.getLong(at) >= bounds.first()
-          && row.getLong(at) <= bounds.last();
+      if (row.isNullAt(at)) {
+        return false;
+      }
+      long micros = bounds.isDate() ? TimeUnit.DAYS.toMicros(row.getInt(at)) : row.getLong(at);
+      return micros >= bounds.first() && micros <= bounds.last();
     }
 
     @Override

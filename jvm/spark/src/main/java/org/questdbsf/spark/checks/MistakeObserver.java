@@ -16,19 +16,13 @@ import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.monitor.watch.JobWatch;
 import org.questdbsf.spark.write.WriteObserver;
 import org.questdbsf.spark.write.commit.TaskCommits;
-import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.task.InputSummary;
 import org.questdbsf.spark.write.task.SfCommitMessage;
-import org.questdbsf.spark.write.task.TaskObserver;
 
 /** Passes the batches of each write to the checks that only observe. */
 public final class MistakeObserver implements WriteObserver {
-  @Override
-  public TaskObserver ofTask(LaneSettings settings, int partition) {
-    return new TaskKeys(settings, partition);
-  }
 
-  /** Warns of the mistakes that a batch shows in its messages, fields, keys and options. */
+  /** Warns of the mistakes that a batch shows in its messages, fields and options. */
   @Override
   public void tasksCommitted(WriteRun run, List<SfCommitMessage> messages) {
     QueryRegistry registry = QueryRegistry.shared();
@@ -38,9 +32,8 @@ public final class MistakeObserver implements WriteObserver {
     if (!seen.isEmpty()) {
       warnings.addAll(FieldWatch.of(run.options()).add(seen));
     }
-    List<Collisions> collisions =
-        messages.stream().map(one -> (Collisions) one.findings()).toList();
-    warnings.addAll(MistakeWatch.of(run).add(run.settings(), collisions, seen, warnings));
+
+    warnings.addAll(MistakeWatch.of(run).add(run.settings(), seen, warnings));
     BadMessages.warning(run.settings(), messages).ifPresent(warnings::add);
     warnings.forEach(warning ->
         registry.warn(run, warning.reworded(text -> run.options().target() + ": " + text)));

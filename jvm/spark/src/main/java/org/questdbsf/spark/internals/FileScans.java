@@ -12,11 +12,17 @@ import org.apache.spark.sql.execution.datasources.PartitioningUtils$;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
+import org.apache.spark.unsafe.types.UTF8String;
 import scala.Option;
 
-/** What Spark's scan of files does beside reading them, for a repair that must do the same. */
+/** What Spark's scan of files does beside reading them. */
 public final class FileScans {
   private FileScans() {}
+
+  /** The file that this thread's task reads, as {@code input_file_name()} gives it. */
+  public static UTF8String currentFile() {
+    return InputFileBlockHolder.getInputFilePath();
+  }
 
   /**
    * A condition that is always true, and tells the task which file its current row is from. Without

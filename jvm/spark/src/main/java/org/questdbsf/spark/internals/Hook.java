@@ -59,7 +59,9 @@ public enum Hook {
   WAIT(
       "In an outage, a batch write waits in its tasks, or cannot be cancelled as a job. Nor can a"
           + " DELETE or the commit of an overwrite."),
-  GROUPS("A large append goes through a staging table, which is slower."),
+  GROUPS(
+      "A large append goes through a staging table, which is slower. A large upsert compares only a"
+          + " sample of its keys."),
   DISPLAY("Spark's UI, its metrics or a stream's status may lack some figures and messages."),
   EXECUTORS(
       DISPLAY,

@@ -188,4 +188,10 @@ public final class Sessions {
     String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
     return id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
   }
+
+  /** How much the results of a job's tasks may have together. */
+  public static long maxResultBytes(SparkContext context) {
+    long bytes = context.conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
+    return bytes == 0 ? Long.MAX_VALUE : bytes;
+  }
 }

@@ -47,10 +47,10 @@ public final class UnsafeRows {
     };
   }
 
-  /** Hides a last field that follows those of the schema. */
-  public static UnaryOperator<InternalRow> withoutLastField(StructType schema) {
-    if (schema.length() % Long.SIZE == 0) {
-      return copier(schema); // its null bit takes a word of its own, which moves all values
+  /** Hides so many fields that follow those of the schema. */
+  public static UnaryOperator<InternalRow> withoutLastFields(StructType schema, int fields) {
+    if ((schema.length() - 1) / Long.SIZE != (schema.length() + fields - 1) / Long.SIZE) {
+      return copier(schema); // their null bits take another word, which moves all values
     }
     if (!RowMemory.isReadable()) {
       return copier(schema);

@@ -270,7 +270,7 @@ public final class WriteRun {
   public Optional<VersionColumn> versionColumn() {
     LongConsumer count =
         rows -> post((driver, write) -> driver.counted(queryId(), SfMetric.ROWS_OUTDATED, rows));
-    return settings.plan().versionColumn(options()).map(name -> new VersionColumn(name, count));
+    return options().text(SfOption.VERSION_COLUMN).map(name -> new VersionColumn(name, count));
   }
 
   /** A {@code foreachBatch} is checked in each micro-batch, and would crowd out other warnings. */

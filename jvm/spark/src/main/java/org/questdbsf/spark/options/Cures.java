@@ -1,5 +1,6 @@
 package org.questdbsf.spark.options;
 
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.Sql;
@@ -129,6 +130,26 @@ public final class Cures {
     return options.isSet(SfOption.SERVER_TIMESTAMP) || options.on(SfOption.EXACTLY_ONCE)
         ? "This write needs a timestamp in each row."
         : "Use server_timestamp=on only if the rows have no timestamp of their own.";
+  }
+
+  /**
+   * Asks for the timestamp of a new table whose keys name none of its time columns. A version is
+   * never offered, since it would become a key.
+   */
+  public static String chooseTimeForKeys(SfOptions options, List<String> times) {
+    String version = options.text(SfOption.VERSION_COLUMN).orElse(null);
+    List<String> offered = times.stream().filter(name -> !name.equalsIgnoreCase(version)).toList();
+    return "timestamp is not set. The designated timestamp of the new %s will be a deduplication key too, but dedup_keys %s name no timestamp column. To keep one row for each key, set timestamp=none.%s"
+        .formatted(
+            options.target(),
+            options.list(SfOption.DEDUP_KEYS),
+            offered.isEmpty()
+                ? ""
+                : " To keep a row for each key and time, as for events, set %s."
+                    .formatted(
+                        offered.size() == 1
+                            ? "timestamp=" + offered.get(0)
+                            : "timestamp to one of " + offered));
   }
 
   /** What identifies the rows of JSON messages that have no key of their own. */

@@ -105,8 +105,9 @@ public enum SfOption implements Option {
       "us",
       in(WRITE, REPAIR),
       "Unit of numeric values that are written as timestamps. If unset, the connector rejects an"
-          + " integer that looks like epoch seconds or milliseconds, and infers the unit of a"
-          + " Double, a Decimal or a JSON number from its magnitude."),
+          + " integer that looks like epoch seconds or milliseconds, or would be within a year of"
+          + " the epoch, and any number that spells a date. It infers the unit of a Double, a"
+          + " Decimal or a JSON number from its magnitude."),
   TIMESTAMP_UNITS(
       of(STRING),
       null,
@@ -347,9 +348,9 @@ public enum SfOption implements Option {
       null,
       in(WRITE, REPAIR),
       "Column that decides which row is kept if several rows have the same deduplication keys. The"
-          + " highest value wins, and an append skips a row if the stored row has a higher one."
-          + " Spark shuffles and sorts the batch. Requires a table with deduplication keys, and"
-          + " commit_on=ack."),
+          + " highest value wins, and an append skips a row if the stored row has a higher one. It"
+          + " cannot be a key. Spark shuffles and sorts the batch. Requires a table with"
+          + " deduplication keys, and commit_on=ack."),
   EXACTLY_ONCE(
       bool(),
       "off",

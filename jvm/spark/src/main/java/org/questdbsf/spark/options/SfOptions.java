@@ -492,6 +492,15 @@ public final class SfOptions implements Serializable {
     return Allowed.of(list(SfOption.ALLOW));
   }
 
+  /** Returns a copy that lifts one more rule. */
+  public SfOptions allowing(ErrorCode rule) {
+    return with(
+        SfOption.ALLOW,
+        Stream.concat(list(SfOption.ALLOW).stream(), Stream.of(rule.name()))
+            .distinct()
+            .collect(Collectors.joining(",")));
+  }
+
   public CommitOn commitOn() {
     return CommitOn.valueOf(get(SfOption.COMMIT_ON).toUpperCase(Locale.ROOT));
   }

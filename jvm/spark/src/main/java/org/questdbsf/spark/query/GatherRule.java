@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.InputFileName;
 import org.apache.spark.sql.catalyst.expressions.MonotonicallyIncreasingID;
 import org.apache.spark.sql.catalyst.expressions.NamedExpression;
 import org.apache.spark.sql.catalyst.expressions.SparkPartitionID;
@@ -45,6 +46,8 @@ public final class GatherRule extends Rule<LogicalPlan> {
   public static final String SINK = "";
 
   private static final String SOURCE = "questdb_sf_source_partition";
+
+  private static final String FILE = "questdb_sf_source_file";
 
   /** An evicted destination gets no shuffle until its next choice. */
   private static final int MAX_DESTINATIONS = 256;
@@ -136,6 +139,9 @@ public final class GatherRule extends Rule<LogicalPlan> {
     }
     NamedExpression source = sourceColumn(writers);
     List<Object> withSource = new ArrayList<>(Trees.output(rows));
+    if (writers == 1) { // the table may have keys, and rows have an order only within their file
+      withSource.add(column("id AS " + FILE, new InputFileName()));
+    }
     withSource.add(source);
     Object marked = Scala.construct(Project.class, Scala.sequence(withSource), rows);
     Object keys = Scala.sequence(List.of(inTurn(source.toAttribute(), writers)));
@@ -147,11 +153,15 @@ public final class GatherRule extends Rule<LogicalPlan> {
     return changed;
   }
 
-  /** The column is parsed, because the constructors of its parts differ among Spark's versions. */
   private static NamedExpression sourceColumn(int writers) {
     String sql = writers == 1 ? "id" : "CAST(id AS BIGINT) * %sL".formatted(1L << POSITION_BITS);
     Expression id = writers == 1 ? new MonotonicallyIncreasingID() : new SparkPartitionID();
-    Expression parsed = CatalystSqlParser$.MODULE$.parseExpression(sql + " AS " + SOURCE);
+    return column(sql + " AS " + SOURCE, id);
+  }
+
+  /** A column is parsed, because the constructors of its parts differ among Spark's versions. */
+  private static NamedExpression column(String sql, Expression id) {
+    Expression parsed = CatalystSqlParser$.MODULE$.parseExpression(sql);
     return (NamedExpression) Trees.mapUp(parsed, part -> part instanceof Attribute ? id : part);
   }
 
@@ -183,9 +193,9 @@ public final class GatherRule extends Rule<LogicalPlan> {
     return (int) (source >>> POSITION_BITS);
   }
 
-  /** Whether an expression is the column that this rule adds. */
+  /** Whether an expression is a column that this rule adds. */
   static boolean isSource(Expression column) {
-    return column instanceof NamedExpression named && named.name().equals(SOURCE);
+    return column instanceof NamedExpression named && List.of(SOURCE, FILE).contains(named.name());
   }
 
   /** A node above such a write's own shuffle would let Spark give up that distribution. */

@@ -7,6 +7,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.annotation.Nullable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
@@ -30,6 +31,7 @@ import org.questdbsf.spark.internals.Streams;
  * @param outdatedLengths the columns that a union has freed of their CHAR(n) or VARCHAR(n)
  * @param randomness traces the random columns, if Spark tells
  * @param origins traces a column by its name
+ * @param ofDelivery gives the {@link DeliveryColumns} of rows that are written with a schema
  */
 public record WritePlan(
     Answer byName,
@@ -38,7 +40,8 @@ public record WritePlan(
     StreamPlan stream,
     Set<String> outdatedLengths,
     Supplier<Optional<Randomness>> randomness,
-    Function<String, ColumnOrigin> origins) {
+    Function<String, ColumnOrigin> origins,
+    Function<StructType, Set<String>> ofDelivery) {
 
   static WritePlan unknown(StreamPlan stream) {
     return withOnly(Optional.empty(), stream);
@@ -52,7 +55,8 @@ public record WritePlan(
         stream,
         Set.of(),
         Optional::empty,
-        column -> ColumnOrigin.UNTRACED);
+        column -> ColumnOrigin.UNTRACED,
+        written -> Set.of());
   }
 
   public static WritePlan of(QuestDbRead read) {
@@ -71,8 +75,9 @@ public record WritePlan(
         () -> Hook.ROWS.attempt(rows),
         StreamPlan.unknown(),
         outdatedIn(query),
-        () -> randomnessOfBatch(session, query),
-        originsIn(query));
+        () -> Hook.WALK.attempt(() -> new Randomness(query, planOfStream(session))),
+        originsIn(query),
+        deliveryIn(query, () -> planOfStream(session)));
   }
 
   /** Describes a micro-batch of the sink. */
@@ -89,7 +94,8 @@ public record WritePlan(
         stream,
         outdatedIn(query),
         () -> Hook.WALK.attempt(() -> new Randomness(query, null)),
-        originsIn(query));
+        originsIn(query),
+        deliveryIn(query, () -> null));
   }
 
   private static Function<String, ColumnOrigin> originsIn(LogicalPlan query) {
@@ -97,14 +103,21 @@ public record WritePlan(
         Hook.WALK.attempt(() -> ColumnOrigin.of(query, column)).orElse(ColumnOrigin.UNTRACED);
   }
 
-  /** The stream of a write in {@code foreachBatch} may have made random columns too. */
-  private static Optional<Randomness> randomnessOfBatch(SparkSession session, LogicalPlan query) {
+  private static Function<StructType, Set<String>> deliveryIn(
+      LogicalPlan query, Hook.Use<LogicalPlan> stream) {
+    return written ->
+        Hook.WALK.attempt(() -> DeliveryColumns.of(query, stream.get(), written)).orElse(Set.of());
+  }
+
+  /** Null unless the write is in {@code foreachBatch}, whose stream has made its columns. */
+  @Nullable
+  private static LogicalPlan planOfStream(SparkSession session)
+      throws ReflectiveOperationException {
     StreamingQuery stream =
         Optional.ofNullable(Streams.current(session))
             .flatMap(id -> Streams.find(session, id))
             .orElse(null);
-    return Hook.WALK.attempt(
-        () -> new Randomness(query, stream == null ? null : Streams.plan(stream)));
+    return stream == null ? null : Streams.plan(stream);
   }
 
   private static Set<String> outdatedIn(LogicalPlan query) {
@@ -122,7 +135,8 @@ public record WritePlan(
         Stream.concat(outdatedLengths.stream(), other.outdatedLengths.stream())
             .collect(Collectors.toUnmodifiableSet()),
         Optional::empty,
-        column -> origins.apply(column).and(other.origins.apply(column)));
+        column -> origins.apply(column).and(other.origins.apply(column)),
+        written -> Set.of());
   }
 
   /** What Spark tells the write, without the lengths that no longer hold. */

@@ -80,18 +80,11 @@ public final class CopiedIds {
                   + " the stored row with its timestamp and ID. To correct the stored rows, read"
                   + " the table by its name, and select sf_row_id. To add derived rows beside the"
                   + " stored ones, %s.")
-              .formatted(request.options().target(), renewal(settings)));
+              .formatted(request.options().target(), NullIds.renewal(settings)));
     }
   }
 
   private static Supplier<ConnectSettings> target(WriteRequest request) {
     return () -> ReadOptions.connectionOf(request.options()).connectSettings();
-  }
-
-  /** How the rows of an append get IDs of their own. */
-  public static String renewal(LaneSettings settings) {
-    return settings.isInStream()
-        ? "drop the column sf_row_id and set exactly_once=on"
-        : "fill the column sf_row_id with uuid() and set atomic=on";
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
@@ -11,12 +12,15 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.TimeSpan;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.deadletter.write.BadMessages;
+import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.monitor.ui.QuestDbTab;
@@ -27,6 +31,7 @@ import org.questdbsf.spark.write.commit.SplitAppend;
 import org.questdbsf.spark.write.commit.TaskCommits;
 import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.gather.TinyTasks;
+import org.questdbsf.spark.write.keys.KeyCheck;
 import org.questdbsf.spark.write.task.SfCommitMessage;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.questdbsf.spark.write.task.WriteTask;
@@ -48,6 +53,7 @@ final class SfBatchWrite implements BatchWrite {
   private final TaskResults results;
   private final Runnable afterCommit;
   private final ExactCommit exact;
+  private final KeyCheck keys;
   private BatchJob job;
   private Set<String> retriedWrites;
 
@@ -61,8 +67,10 @@ final class SfBatchWrite implements BatchWrite {
       StagedRun staged,
       Arrangement arrangement,
       Supplier<Set<String>> varying,
+      KeyCheck keys,
       Runnable afterCommit) {
     this.arrangement = arrangement;
+    this.keys = keys;
     this.afterCommit = afterCommit;
     this.staged = staged;
     this.session = session;
@@ -124,7 +132,10 @@ final class SfBatchWrite implements BatchWrite {
       staged.reject(new EqualKeys(version, /* keepsIdentical= */ withIds != null));
     }
     job.starts(results.watchJob(session.sparkContext()));
-    return factory.holding(exact.begin(info.numPartitions(), budget));
+    return factory
+        .holding(exact.begin(info.numPartitions(), budget))
+        .comparing(
+            keys.begin(info.numPartitions(), Sessions.maxResultBytes(session.sparkContext())));
   }
 
   /**
@@ -142,6 +153,11 @@ final class SfBatchWrite implements BatchWrite {
       var messages = results.receiveAll(tasks.length);
       TaskCommits.checkArrangement(run, messages);
       BadMessages.refuseIfMost(run.settings(), messages);
+      Optional<SfException> merged =
+          keys.check(messages.stream().map(SfCommitMessage::keys).toList());
+      if (merged.isPresent()) {
+        throw SinkException.of(merged.get());
+      }
       features.observer().tasksCommitted(run, messages);
       TaskCommits.settle(run, messages);
       if (staged == null) {
@@ -189,6 +205,7 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
+      keys.close();
       job.aborted(exact.abort(TaskCommits.reports(results.receive())), features.observer());
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
       WarningLog.warn(

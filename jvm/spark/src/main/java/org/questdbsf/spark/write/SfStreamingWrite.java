@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import javax.annotation.Nullable;
@@ -11,11 +12,13 @@ import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.deadletter.write.BadMessages;
 import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.query.GatherRule;
 import org.questdbsf.spark.report.TaskReport;
@@ -24,6 +27,7 @@ import org.questdbsf.spark.write.commit.ExactCommit;
 import org.questdbsf.spark.write.commit.TaskCommits;
 import org.questdbsf.spark.write.gather.TaskShape;
 import org.questdbsf.spark.write.gather.TinyTasks;
+import org.questdbsf.spark.write.keys.KeyCheck;
 import org.questdbsf.spark.write.task.SfCommitMessage;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.slf4j.Logger;
@@ -37,6 +41,7 @@ record SfStreamingWrite(
     @Nullable Arrangement arrangement,
     TaskResults results,
     ExactCommit exact,
+    KeyCheck keys,
     Runnable afterCommit)
     implements StreamingWrite {
   private static final Logger LOG = EscapingLogger.of(SfStreamingWrite.class);
@@ -67,7 +72,9 @@ record SfStreamingWrite(
                 0)
             .expecting(arrangement, info.numPartitions());
     results.watchJob(context); // last, because Spark aborts only a job that has a factory
-    return factory.holding(exact.begin(info.numPartitions(), budget));
+    return factory
+        .holding(exact.begin(info.numPartitions(), budget))
+        .comparing(keys.begin(info.numPartitions(), Sessions.maxResultBytes(context)));
   }
 
   /**
@@ -89,6 +96,11 @@ record SfStreamingWrite(
   private void commit(long epochId, List<SfCommitMessage> messages) {
     TaskCommits.checkArrangement(run, messages);
     BadMessages.refuseIfMost(run.settings(), messages);
+    Optional<SfException> merged =
+        keys.check(messages.stream().map(SfCommitMessage::keys).toList());
+    if (merged.isPresent()) {
+      throw SinkException.of(merged.get());
+    }
     features.observer().tasksCommitted(run, messages);
     TaskCommits.settle(run, messages);
     exact.commit(messages);
@@ -116,6 +128,7 @@ record SfStreamingWrite(
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
+      keys.close();
       List<SfCommitMessage> finished = results.receive();
       end(finished, exact.abort(TaskCommits.reports(finished)));
       features.observer().aborted(run, results.job(), CompletableFuture.completedFuture(null));

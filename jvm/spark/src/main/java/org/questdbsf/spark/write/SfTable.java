@@ -8,11 +8,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
+import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.streaming.StreamingQuery;
@@ -95,7 +97,13 @@ public final class SfTable implements ReportsSinkMetrics {
   }
 
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info, WritePlan plan) {
-    return new SfWriteBuilder(this, info, plan, false);
+    return newWriteBuilder(info, plan, UnaryOperator.identity());
+  }
+
+  /** Takes what wraps the batch of an overwrite. */
+  public WriteBuilder newWriteBuilder(
+      LogicalWriteInfo info, WritePlan plan, UnaryOperator<BatchWrite> ofOverwrite) {
+    return new SfWriteBuilder(this, info, plan, false, ofOverwrite);
   }
 
   /** The reads of this table in the plan of a write. */
@@ -132,7 +140,7 @@ public final class SfTable implements ReportsSinkMetrics {
   }
 
   /** The table as it was first found; empty while it is missing or its server does not answer. */
-  synchronized Optional<TableDescription> firstSeen() {
+  public synchronized Optional<TableDescription> firstSeen() {
     try {
       if (seen == null) {
         ServerTables server = new ServerTables(ReadOptions.connectionOf(options).connectSettings());

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
@@ -13,6 +14,7 @@ import org.questdbsf.spark.query.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.staged.StagedRun;
 import org.questdbsf.spark.write.commit.ExactCommit;
+import org.questdbsf.spark.write.keys.KeyCheck;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.questdbsf.staged.request.Replaced;
 
@@ -24,7 +26,8 @@ public final class SfWrite implements SinkWrite {
   private final WriteRequest request;
   private final WriteChecks checks;
   private final WriteStaging staging;
-  private SfBatchWrite batch;
+  private BatchWrite batch;
+  private UnaryOperator<BatchWrite> watcher = UnaryOperator.identity();
   private Long loadedAt;
   private Arrangement arrangement; // null if the rows may arrive in any way
   private Runnable afterCommit = () -> {};
@@ -52,6 +55,10 @@ public final class SfWrite implements SinkWrite {
     return this;
   }
 
+  void watchedBy(UnaryOperator<BatchWrite> wrapper) {
+    watcher = wrapper;
+  }
+
   /** Runs an action after each commit, because Spark does not notify a catalog. */
   public SfWrite afterCommit(Runnable action) {
     afterCommit = action;
@@ -72,7 +79,7 @@ public final class SfWrite implements SinkWrite {
   public BatchWrite toBatch() {
     if (batch == null) {
       WriteRun run = new BatchStarter(request, checks, staging, loadedAt, arrangement).start();
-      batch =
+      SfBatchWrite own =
           new SfBatchWrite(
               request.table().session(),
               request.features(),
@@ -89,10 +96,12 @@ public final class SfWrite implements SinkWrite {
                       .get()
                       .map(plan -> plan.varying(request.schema()))
                       .orElse(Set.of()),
+              keyCheck(run),
               afterCommit);
       if (request.options().on(SfOption.ATOMIC)) {
-        batch.inOneTransaction();
+        own.inOneTransaction();
       }
+      batch = watcher.apply(own);
     }
     return batch;
   }
@@ -109,7 +118,12 @@ public final class SfWrite implements SinkWrite {
         arrangement,
         results,
         new ExactCommit(request.context(), request.features().pools(), run, results, Set::of),
+        keyCheck(run),
         afterCommit);
+  }
+
+  private KeyCheck keyCheck(WriteRun run) {
+    return new KeyCheck(run.settings(), () -> request.plan().ofDelivery().apply(request.schema()));
   }
 
   @Override

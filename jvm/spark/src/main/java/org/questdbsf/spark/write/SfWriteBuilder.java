@@ -1,5 +1,7 @@
 package org.questdbsf.spark.write;
 
+import java.util.function.UnaryOperator;
+import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.Write;
@@ -16,19 +18,27 @@ import org.questdbsf.staged.request.Replaced;
  * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode
  * as an overwrite; {@link SfWrite} distinguishes the two.
  */
-record SfWriteBuilder(SfTable table, LogicalWriteInfo info, WritePlan plan, boolean overwrite)
+record SfWriteBuilder(
+    SfTable table,
+    LogicalWriteInfo info,
+    WritePlan plan,
+    boolean overwrite,
+    UnaryOperator<BatchWrite> ofOverwrite)
     implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
 
   /** Called while the query is planned, also by {@code explain()}: nothing happens yet. */
   @Override
   public WriteBuilder truncate() {
-    return new SfWriteBuilder(table, info, plan, true);
+    return new SfWriteBuilder(table, info, plan, true, ofOverwrite);
   }
 
   @Override
   public Write build() {
     Replaced replaced = overwrite ? OverwriteMode.ofFormat(table.options()) : null;
     SfWrite write = new SfWrite(table, info.queryId(), info.schema(), plan, replaced);
+    if (overwrite) {
+      write.watchedBy(ofOverwrite);
+    }
     if (table.options().isSet(SfOption.VERSION_COLUMN)) {
       return SinkException.raised(() -> VersionOrder.of(write, table, info, info.schema(), plan));
     }

@@ -30,6 +30,7 @@ import org.questdbsf.spark.monitor.watch.WorkedPaths;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.query.OwnShuffle;
 import org.questdbsf.spark.report.BatchPlace;
+import org.questdbsf.spark.write.keys.KeyPlan;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.spark.write.plan.LaneSettings;
@@ -53,7 +54,6 @@ import org.questdbsf.spark.write.task.RowInput;
 import org.questdbsf.spark.write.task.SfDataWriter;
 import org.questdbsf.spark.write.task.TaskErrors;
 import org.questdbsf.spark.write.task.TaskIds;
-import org.questdbsf.spark.write.task.TaskObserver;
 import org.questdbsf.spark.write.task.TaskResults;
 import org.questdbsf.spark.write.task.WriteTask;
 
@@ -75,6 +75,7 @@ public final class SfWriterFactory implements DataWriterFactory, StreamingDataWr
   private Arrangement arrangement; // null if the rows may arrive in any way
   private int tasks;
   private Holding holding; // null if the tasks write to their tables themselves
+  private KeyPlan keys; // null if the tasks need not hash their rows
 
   SfWriterFactory(
       WriteFeatures features,
@@ -108,6 +109,11 @@ public final class SfWriterFactory implements DataWriterFactory, StreamingDataWr
     return this;
   }
 
+  SfWriterFactory comparing(@Nullable KeyPlan plan) {
+    keys = plan;
+    return this;
+  }
+
   /** Makes the tasks check how their rows arrive, and lets Spark recompute the sink's shuffle. */
   SfWriterFactory expecting(Arrangement rows, int partitions) {
     OwnShuffle.allowRecomputation(
@@ -134,7 +140,8 @@ public final class SfWriterFactory implements DataWriterFactory, StreamingDataWr
     Stamp stamp = place == null ? null : place.stamp();
     WriteTask task =
         WriteTask.current(pools, settings, written, partitionId, taskId, epochId, digests, stamp)
-            .with(holding);
+            .with(holding)
+            .comparing(keys);
     TaskIds ids =
         settings.options().on(SfOption.EXACTLY_ONCE)
             ? TaskIds.exactlyOnce(new RowIds(settings, schema, epochId))
@@ -164,8 +171,8 @@ public final class SfWriterFactory implements DataWriterFactory, StreamingDataWr
     LaneSettings settings = task.settings();
     TaskLanes lanes = new TaskLanes(task.pools(), settings);
     InputPosition position = new InputPosition(task);
-    TaskObserver observer = features.observer().ofTask(settings, task.ref().partition());
-    LaneWriter output = new LaneWriter(task, lanes, position, observer);
+
+    LaneWriter output = new LaneWriter(task, lanes, position);
     FlatSchema flat = new FlatSchema(settings.options(), task.schema());
     MessageRows messages = flat.message().isEmpty() ? null : MessageInput.parser(task, flat);
     RowErrorPolicy errors =

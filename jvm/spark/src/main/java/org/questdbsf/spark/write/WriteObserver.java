@@ -4,14 +4,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.monitor.watch.JobWatch;
-import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.task.SfCommitMessage;
-import org.questdbsf.spark.write.task.TaskObserver;
 
 /** Sees the batches of a write, and may warn of them. It neither changes nor fails a write. */
 public interface WriteObserver {
-  /** On an executor: returns what sees the rows of one task. */
-  TaskObserver ofTask(LaneSettings settings, int partition);
 
   /** All tasks of a batch have committed, and the driver is about to. */
   void tasksCommitted(WriteRun run, List<SfCommitMessage> tasks);

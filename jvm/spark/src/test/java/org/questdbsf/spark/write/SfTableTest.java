@@ -84,7 +84,8 @@ class SfTableTest {
                 append,
                 Set.of(),
                 Optional::empty,
-                column -> ColumnOrigin.UNTRACED))
+                column -> ColumnOrigin.UNTRACED,
+                written -> Set.of()))
         .build();
   }
 

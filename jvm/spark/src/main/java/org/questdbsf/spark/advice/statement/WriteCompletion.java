@@ -12,6 +12,7 @@ import javax.annotation.Nullable;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec;
+import org.questdbsf.admission.ValueRules;
 import org.questdbsf.check.ServerProbe;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
@@ -296,7 +297,25 @@ final class WriteCompletion {
       return;
     }
     List<String> times = timeColumns(rows);
-    if (times.size() == 1) {
+    List<String> keys = options.list(SfOption.DEDUP_KEYS);
+    String version = options.text(SfOption.VERSION_COLUMN).orElse(null);
+    if (live == null
+        && !times.isEmpty()
+        && ValueRules.areOfUser(keys)
+        && !options.isSet(SfOption.UPDATE_KEYS)) {
+      List<String> named =
+          times.stream().filter(time -> keys.stream().anyMatch(time::equalsIgnoreCase)).toList();
+      if (named.isEmpty()) {
+        askForTimeOfKeys(options, times);
+        return;
+      }
+      times = named;
+    }
+    if (times.size() == 1 && times.get(0).equalsIgnoreCase(version)) {
+      draft.leaveToUser(
+          "a version cannot be the designated timestamp; set timestamp to another column, or to"
+              + " none.");
+    } else if (times.size() == 1) {
       add(SfOption.TIMESTAMP, times.get(0), "to use this column as the designated timestamp");
     } else if (!times.isEmpty()) {
       if (!refusal.has(Reason.SEVERAL_TIMESTAMPS)) {
@@ -320,6 +339,19 @@ final class WriteCompletion {
               + " in timestamp, and give the unit of numbers in timestamp_unit. Text must be ISO"
               + " 8601 with an offset; for any other form, the write then shows the conversion."
               + (refusal.detail().contains(cure) ? "" : " " + cure));
+    }
+  }
+
+  /** The choice decides which rows stay, so only the user can make it. */
+  private void askForTimeOfKeys(SfOptions options, List<String> times) {
+    if (!refusal.has(Reason.SEVERAL_TIMESTAMPS)) {
+      draft.note(Cures.chooseTimeForKeys(options, times));
+    }
+    if (times.stream()
+        .allMatch(options.text(SfOption.VERSION_COLUMN).orElse("")::equalsIgnoreCase)) {
+      draft.set("timestamp", HiddenTime.NONE);
+    } else {
+      draft.ask("timestamp", HiddenTime.NONE);
     }
   }
 

@@ -58,7 +58,6 @@ public final class TableDefinition {
    * @param given the table's properties, and the options of the write that fills it
    * @param rows the rows that fill it, which are read if they decide its time; null for none
    * @param replaced the table that it replaces, or null
-   * @param tried whether a {@code TimeTrial} of these rows has failed
    */
   public TableDefinition(
       CatalogOptions catalog,
@@ -67,7 +66,7 @@ public final class TableDefinition {
       Map<String, String> given,
       Dataset<?> rows,
       TableDescription replaced,
-      boolean tried) {
+      TimeChoice.Occasion occasion) {
     SfOptions stated = catalog.forNew(table, given);
     this.isTimeOfKey = given.containsKey(PrimaryKey.CHOSE_TIME);
     this.statesPartitioning = stated.isSet(SfOption.PARTITION_BY);
@@ -101,7 +100,7 @@ public final class TableDefinition {
               + " timestamp.");
     } else {
       SchemaCheck.precheck(flat.options(), schema); // before the rows are read
-      this.choice = new TimeChoice(flat, columns, rows, replaced, tried);
+      this.choice = new TimeChoice(flat, columns, rows, replaced, occasion);
       this.options = choice.options();
     }
     this.plan = plan(options, schema);

@@ -285,8 +285,8 @@ public final class FrameDeadLetters {
       // A replay reads this line.
       String version =
           settings
-              .plan()
-              .versionColumn(settings.options())
+              .options()
+              .text(SfOption.VERSION_COLUMN)
               .map("Version column: %s\n"::formatted)
               .orElse("");
       return DeadLetterFile.saveFrame(

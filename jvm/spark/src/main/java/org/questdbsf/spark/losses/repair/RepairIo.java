@@ -13,6 +13,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.ServerTables;
@@ -68,8 +69,11 @@ final class RepairIo {
 
   void write(Dataset<Row> rows, SaveMode mode, RepairSettings settings) {
     // The stream has already written its table.
-    Map<String, String> all =
-        DerivedOptions.encode(ofStream, settings.options().forExistingTable());
+    SfOptions options = settings.options().forExistingTable();
+    if (mode == SaveMode.Append) { // the stream has accepted these rows, in its own order
+      options = options.allowing(ErrorCode.ROWS_MERGED);
+    }
+    Map<String, String> all = DerivedOptions.encode(ofStream, options);
     rows.write().format(FORMAT).mode(mode).options(all).save();
   }
 

@@ -28,6 +28,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.internals.DriverInbox;
 import org.questdbsf.spark.internals.IdleJob;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.monitor.QueryRegistry;
 import org.questdbsf.spark.monitor.WriteRun;
 import org.questdbsf.spark.monitor.watch.JobWatch;
@@ -128,12 +129,10 @@ public final class ExactCommit {
   @Nullable
   public Holding begin(int tasks, ConnectionBudget connections) {
     if (run.settings().route() instanceof Route.Held) {
-      long resultBytes = context.conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
+
       budget = connections;
 
-      reservedBytes =
-          HeldMemory.shared()
-              .reserve(writer(), resultBytes == 0 ? Long.MAX_VALUE : resultBytes / 2);
+      reservedBytes = HeldMemory.shared().reserve(writer(), Sessions.maxResultBytes(context) / 2);
       String prefix = TemporaryTables.newStagingPrefix(EngineContext.shared().clock());
       holding =
           new Holding(

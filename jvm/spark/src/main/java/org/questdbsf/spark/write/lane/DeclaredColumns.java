@@ -50,7 +50,7 @@ final class DeclaredColumns {
     // A spec may also name time zones, in which whoever sends the rows must convert timestamps.
     // The zones are not compared, so such a spec is always saved.
     boolean hasTimeZones = !spec.uncastZones().isEmpty();
-    if (haveChanged(columns, spec, plan) || hasTimeZones) {
+    if (haveChanged(columns, spec, plan) || hasTimeZones || spec.rules().unchecked() != null) {
       hasUnsavedSpecs = true;
     }
     declared.put(name, columns);

@@ -283,6 +283,7 @@ public final class LaneOpener {
         || settings.options().allowed().lifts(ErrorCode.COLUMNS_OMITTED)) {
       check.leaveOmissions();
     }
+    check.leaveErasures(); // the tasks check them
     check.begin(newestRun); // tells the check which run it serves; sends no SQL
     chooseServerForLookups(check.known(), sql);
     String table = settings.plan().table();

@@ -8,12 +8,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import javax.annotation.Nullable;
+import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.admission.Receipts.Receipt;
 import org.questdbsf.admission.SchemaMatch;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.admission.TextColumn;
 import org.questdbsf.convert.LostPrecision;
+import org.questdbsf.convert.UncheckedRows;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
@@ -21,6 +23,7 @@ import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
@@ -29,10 +32,11 @@ import org.questdbsf.spark.write.encode.RowEncoder;
 import org.questdbsf.spark.write.encode.RowFault;
 import org.questdbsf.spark.write.plan.ConstantTime;
 import org.questdbsf.spark.write.plan.LaneSettings;
-import org.questdbsf.spark.write.plan.RowGuards;
+import org.questdbsf.spark.write.plan.OwnTimestamps;
 import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.write.plan.SenderSettings;
+import org.questdbsf.spark.write.plan.TableValues.Fact;
 import org.questdbsf.spark.write.plan.TextColumns;
 
 /**
@@ -112,6 +116,12 @@ public final class LaneTables {
   /** Whether each row names its table. Only then are idle tables forgotten. */
   private boolean usesTableColumn;
 
+  /** The folded names of the tables whose rows were taken before anybody had seen the table. */
+  private final Set<String> checkedByLoop = new HashSet<>();
+
+  /** What is known of the task's stream. On the driver's lanes, the tasks have checked the rows. */
+  private Set<Fact> ofTask = Set.of(Fact.HAS_PASSED);
+
   LaneTables(Sender sender, TableCheck check) {
     this.sender = sender;
     this.check = check;
@@ -142,6 +152,11 @@ public final class LaneTables {
     return rebind(table, settings, state, Refusal.NONE, block);
   }
 
+  /** Takes whether the task belongs to a stream that is past its first micro-batch. */
+  void beginTask(boolean resumes) {
+    ofTask = resumes ? Set.of(Fact.RESUMES) : Set.of();
+  }
+
   private void beginIfNewRun(LaneSettings settings) {
     boolean isNewRun = check.begin(settings.run());
     if (isNewRun) {
@@ -149,7 +164,7 @@ public final class LaneTables {
       lookups.beginRun();
     }
     usesTableColumn = !hasFixedTable(settings);
-    check.leaveOmissions(settings.guards().checkedColumns());
+    check.leaveOmissions(settings.guards().omitted());
   }
 
   /** Keeps the table from being forgotten as idle. */
@@ -226,6 +241,11 @@ public final class LaneTables {
       throws InterruptedException {
     CachedBinding last = bindingsByTable.get(table);
     TableState state = requireCompatible(table, settings, cachedState, refusal.wasOldRow);
+    if (state == null
+        && !TableLookups.driverSawTable(settings)
+        && settings.options().commitOn().onDisk()) {
+      checkedByLoop.add(Names.fold(table));
+    }
     RowPlan plan =
         state != null
             ? fitPlan(table, settings, state)
@@ -261,7 +281,8 @@ public final class LaneTables {
       String table, LaneSettings settings, @Nullable TableState state, boolean withPartitions)
       throws InterruptedException {
     LateRules rules = new LateRules(settings, check.known());
-    if (problems(table, settings, state).isEmpty() && !rules.suspects(state)) {
+    Set<Fact> facts = factsOf(table, settings);
+    if (problems(table, settings, state).isEmpty() && !rules.suspects(table, state, facts)) {
       return state;
     }
     TableState freshState = lookups.fetch(table, settings, /* bypassCache= */ true, withPartitions);
@@ -272,18 +293,38 @@ public final class LaneTables {
           "table '%s' is incompatible: %s."
               .formatted(StandIns.shown(table), String.join("; ", problems)));
     }
-    rules.checkTable(freshState);
+    rules.checkTable(table, freshState, facts);
     return freshState;
   }
 
-  /** Throws if the rows of a block must not be published; see {@link LateRules#checkRows}. */
-  void checkRows(TableBlock block, LaneSettings settings) throws InterruptedException {
-    RowGuards.Values values = settings.guards().values();
-    if (values != null && values.concerns(block)) {
-      if (!values.isCurrent() || casts.isCastByLoop(Names.fold(block.table()))) {
-        throw values.unknown("the table was lagging or could not be read when the stream started");
+  private Set<Fact> factsOf(String table, LaneSettings settings) {
+    CachedBinding last = bindingsByTable.get(table);
+    if (settings.isInStream() && last != null && isKnownToExist(last.state)) {
+      return Set.of(Fact.HAS_PASSED);
+    }
+    return ofTask;
+  }
+
+  /**
+   * Throws if the rows of a block must not be published.
+   *
+   * @param isFirst whether it is the task's first block for its table
+   */
+  void checkRows(TableBlock block, LaneSettings settings, boolean isFirst)
+      throws InterruptedException {
+    new ErasureGuard(settings, check, lookups)
+        .check(block, isFirst, casts.isCastByLoop(Names.fold(block.table())));
+    if (isFirst && settings.guards().mayLoseTimes()) {
+      TableState state =
+          lookups.fetch(
+              block.table(), settings, /* bypassCache= */ false, /* withPartitions= */ false);
+      Optional<SfException> rejection =
+          new OwnTimestamps(
+                  settings.options(), settings.plan(), state == null ? null : state.table())
+              .rejection(block, EngineContext.shared().clock().now());
+      if (rejection.isPresent()) {
+        throw rejection.get();
       }
-      lookups.requireNoErasure(block, settings, values);
     }
     new LateRules(settings, check.known())
         .checkRows(block, () -> likelyKeys(block.table(), settings));
@@ -362,7 +403,7 @@ public final class LaneTables {
   }
 
   /** The keys of the user's table as the lane has seen them, or else the driver or the options. */
-  private List<String> likelyKeys(String table, LaneSettings settings) {
+  List<String> likelyKeys(String table, LaneSettings settings) {
     TableState state = check.known().get(table);
     if (!settings.isStaged() && isKnownToExist(state)) {
       return state.table().dedupKeys();
@@ -384,11 +425,24 @@ public final class LaneTables {
   /** What the send loop must require of a table, and which timestamps it has yet to cast. */
   private TableSpec specForSendLoop(String table, LaneSettings settings) {
     TableSpec spec = settings.table(table);
+    if (checkedByLoop.contains(Names.fold(table))) {
+      spec = spec.with(spec.rules().with(uncheckedRows(settings)));
+    }
     if (!casts.isCastByLoop(Names.fold(table))) {
       return spec;
     }
     var castZonesByColumn = settings.recorded().zones(settings.plan(), settings.options());
     return spec.withUncast(castZonesByColumn);
+  }
+
+  /** A stream that has written before goes on beside a new column without a null. */
+  private UncheckedRows uncheckedRows(LaneSettings settings) {
+    return new UncheckedRows(
+        settings.plan().statedColumns(),
+        ofTask.isEmpty()
+            ? SenderSettings.rules(settings.options()).zeroForNull()
+            : OmittedColumns.ZERO_FILLED,
+        settings.options().allowed());
   }
 
   /** Has the send loop create a table's staging table, with the types that the table has now. */
@@ -453,6 +507,7 @@ public final class LaneTables {
     lookups.forget(idle);
     declared.forget(idle);
     casts.forget(idle);
+    checkedByLoop.removeAll(idle);
     Set<RowEncoder> inUse =
         bindingsByTable.values().stream()
             .map(table -> table.binding.encoder())

@@ -2,18 +2,16 @@ package org.questdbsf.spark.write.lane;
 
 import java.util.HashMap;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.annotation.Nullable;
-import org.questdbsf.admission.Erasures;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.StandIns;
@@ -21,7 +19,6 @@ import org.questdbsf.runtime.Wait;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.write.plan.LaneSettings;
-import org.questdbsf.spark.write.plan.RowGuards;
 import org.questdbsf.status.SenderState;
 
 /**
@@ -146,23 +143,15 @@ final class TableLookups {
   @Nullable
   TableState fetch(String table, LaneSettings settings, boolean bypassCache, boolean withPartitions)
       throws InterruptedException {
-    long budgetMillis = settings.config().reconnectMaxDurationMillis();
-    Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budgetMillis);
+    boolean patient = !settings.options().commitOn().onDisk();
     try {
-      while (true) {
-        try {
-          boolean patient = !settings.options().commitOn().onDisk();
-          return askServer(table, settings, bypassCache, withPartitions, patient);
-        } catch (SqlFailure e) {
-          if (e.isStatementError()) {
-            return null; // the send loop will meet the same refusal, and report it
-          }
-          tellSendLoopOfWait(table, e);
-          pauseOrGiveUp(table, budgetMillis, wait, e);
-        }
-      }
-    } finally {
-      check.endWait();
+      return repeated(
+          table,
+          settings,
+          SqlFailure::isStatementError,
+          () -> askServer(table, settings, bypassCache, withPartitions, patient));
+    } catch (SqlFailure e) {
+      return null; // the send loop will meet the same refusal, and report it
     }
   }
 
@@ -185,46 +174,54 @@ final class TableLookups {
     return tableCache.forRows(spec, bypassCache, withPartitions, patient);
   }
 
-  /**
-   * Throws COLUMNS_OMITTED if a row would erase a stored value. Only the server can tell, so even a
-   * task that stores its rows on disk waits for it.
-   */
-  void requireNoErasure(TableBlock block, LaneSettings settings, RowGuards.Values values)
-      throws InterruptedException {
+  /** As {@link #fetch}, but even a task that stores its rows on disk waits for the server. */
+  @Nullable
+  TableState awaitTable(String table, LaneSettings settings) throws InterruptedException {
+    try {
+      return patiently(
+          table,
+          settings,
+          () ->
+              askServer(
+                  table, settings, /* bypassCache= */ false, runHasOldRows, /* patient= */ true));
+    } catch (SqlFailure e) {
+      return null;
+    }
+  }
+
+  /** Statements about a table. */
+  interface Request {
+    @Nullable
+    TableState run() throws SqlFailure, InterruptedException;
+  }
+
+  /** Repeats a request while the server is unavailable. Throws a failure that will last. */
+  @Nullable
+  TableState patiently(String table, LaneSettings settings, Request request)
+      throws SqlFailure, InterruptedException {
+    return repeated(table, settings, SqlFailure::isPermanent, request);
+  }
+
+  @Nullable
+  private TableState repeated(
+      String table, LaneSettings settings, Predicate<SqlFailure> isFinal, Request request)
+      throws SqlFailure, InterruptedException {
     long budgetMillis = settings.config().reconnectMaxDurationMillis();
     Wait wait = Wait.every(clock, RETRY_MILLIS).atMost(budgetMillis);
     try {
       while (true) {
         try {
-          compareKeys(block, settings, values);
-          return;
+          return request.run();
         } catch (SqlFailure e) {
-          if (e.isPermanent()) {
-            throw values.unknown(e.describeForUser());
+          if (isFinal.test(e)) {
+            throw e;
           }
-          tellSendLoopOfWait(block.table(), e);
-          pauseOrGiveUp(block.table(), budgetMillis, wait, e);
+          tellSendLoopOfWait(table, e);
+          pauseOrGiveUp(table, budgetMillis, wait, e);
         }
       }
     } finally {
       check.endWait();
-    }
-  }
-
-  private void compareKeys(TableBlock block, LaneSettings settings, RowGuards.Values values)
-      throws SqlFailure, InterruptedException {
-    TableState state =
-        askServer(
-            block.table(), settings, /* bypassCache= */ false, runHasOldRows, /* patient= */ true);
-    if (state == null
-        || state.table() == null
-        || values.columns().stream().anyMatch(name -> state.table().columnType(name).isEmpty())) {
-      throw values.unknown("the table no longer shows these columns");
-    }
-    OptionalLong erasing =
-        new Erasures(check.known().valuesOf(state), values.columns(), values.times()).in(block);
-    if (erasing.isPresent()) {
-      throw values.erased(erasing.getAsLong());
     }
   }
 

@@ -30,6 +30,7 @@ import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.write.encode.RowEncoder;
 import org.questdbsf.spark.write.encode.RowFault;
 import org.questdbsf.spark.write.encode.RowRun;
+import org.questdbsf.spark.write.keys.TaskKeys;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.plan.TxnOptions;
 
@@ -89,6 +90,7 @@ public final class TaskRows {
   @Nullable private LongSupplier stagingRowIds; // see numberWith
 
   @Nullable private HeldOutput held; // see holdIn
+  @Nullable private TaskKeys keys; // see hashWith
   private boolean hasPublishedDirectly;
   private long dictionaryBytesAtLastCheck;
 
@@ -121,6 +123,12 @@ public final class TaskRows {
     // The numbers, in the task, of the block's first and last row.
     long firstRow;
     long lastRow;
+
+    /** The block's rows that {@link TaskRows#keys} has seen. */
+    int hashedRows;
+
+    /** Whether the task has published none of the table's rows yet. */
+    boolean isFirst = true;
 
     /** The rows that were published while the table had no known deduplication keys. */
     long keylessRows;
@@ -174,6 +182,8 @@ public final class TaskRows {
     }
 
     void resetAfterPublish() {
+      hashedRows = 0;
+      isFirst = false;
       bufferedBytes = 0;
       lastCheckRow = 0;
       nextCheckRow = 1;
@@ -199,6 +209,7 @@ public final class TaskRows {
     this.framesSentBefore = sender.counters().framesSent();
     this.unsentBefore = lane.unsentRows();
     this.firstReceipts = lane.tables().recordFirstReceipts();
+    lane.tables().beginTask(/* resumes= */ settings.microBatch(task.batch()) > 0);
     if (tableOrdinal < 0) {
       this.onlyBuffer = new TableBuffer(lane.tables().binding(settings.plan().table(), settings));
     } else {
@@ -220,16 +231,30 @@ public final class TaskRows {
     held = output;
   }
 
-  public Lane lane() {
-    return lane;
+  /** Shows all rows to the check of equal keys; null for none. */
+  public void hashWith(@Nullable TaskKeys check) {
+    keys = check;
   }
 
-  /**
-   * The binding that took the last row. Call this before {@link #publishDue}, which may empty its
-   * block.
-   */
-  public RowEncoder.Binding lastBinding() {
-    return lastBuffer.binding;
+  /** Shows that check the rows that it has not seen, although they are not yet published. */
+  public void hashKeys() throws InterruptedException {
+    for (TableBuffer buffer : buffers()) {
+      hashKeys(buffer);
+    }
+  }
+
+  private void hashKeys(TableBuffer buffer) throws InterruptedException {
+    if (keys != null && buffer.hashedRows < buffer.block.rows()) {
+      keys.add(
+          buffer.block,
+          buffer.hashedRows,
+          lane.tables().likelyKeys(buffer.block.table(), settings));
+      buffer.hashedRows = buffer.block.rows();
+    }
+  }
+
+  public Lane lane() {
+    return lane;
   }
 
   /**
@@ -439,7 +464,8 @@ public final class TaskRows {
     if (rows == 0) {
       return;
     }
-    lane.tables().checkRows(buffer.block, settings);
+    lane.tables().checkRows(buffer.block, settings, buffer.isFirst);
+    hashKeys(buffer);
     long bytes = buffer.block.encodedBytes();
     if (settings.isStaged()) { // a write through a staging table may have a size limit
       settings.staged().checkSize(publishedBytes + bytes);

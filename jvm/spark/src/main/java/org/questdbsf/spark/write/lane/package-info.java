@@ -3,9 +3,9 @@
  *
  * <p>A task writes to its {@link org.questdbsf.spark.write.lane.Lane} through {@code TaskRows}.
  * {@code LaneTables} has the lane's blocks, with the help of {@code TableLookups}, {@code
- * CastOwners} and {@code DeclaredColumns}. {@code LateRules} rejects what the driver could not
- * check. By default, {@code HeldOutput} keeps the task's frames for the driver, or passes them to a
- * {@code StagingWriter}.
+ * CastOwners} and {@code DeclaredColumns}. {@code ErasureGuard} compares a stream's keys with
+ * stored values. {@code LateRules} rejects what the driver could not check. By default, {@code
+ * HeldOutput} keeps the task's frames for the driver, or passes them to a {@code StagingWriter}.
  *
  * <p>A {@code LanePool} lends the lanes that its {@code LaneOpener} opens within the {@code
  * ConnectionBudgets}. A {@code LaneLog} completes each {@code LaneDraft}: the {@code MemoryLog}, or

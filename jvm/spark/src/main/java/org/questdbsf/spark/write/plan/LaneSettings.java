@@ -251,11 +251,17 @@ public record LaneSettings(
         OnMissingTable.FAIL,
         empty || (times != null && write.rewritesStoredRows()) ? Times.ALL : times,
         keys,
-        new Route.Staged(numbering, maxBytes, write.ttl().orElse(null), appends, comparesKeys),
+        new Route.Staged(
+            numbering,
+            maxBytes,
+            write.ttl().orElse(null),
+            appends,
+            comparesKeys,
+            request.ifTableExists() == IfNameTaken.APPEND),
         recorded,
         letters,
         enclosing,
-        RowGuards.NONE);
+        guards.forStaging());
   }
 
   /** The user's table, where a staged write has its staging table. Takes null too. */
@@ -326,8 +332,10 @@ public record LaneSettings(
   public TableSpec table(String name) {
     // The driver has checked the keys of a staged write's own table.
     SfOptions required = !isStaged() ? options : options.without(SfOption.DEDUP_KEYS);
-    return SenderSettings.table(
-        required, plan, name, onMissing, !isStaged() ? null : staged().ttl());
+    String ttl = isStaged() ? staged().ttl() : null;
+    return guards
+        .newTables()
+        .spec(name, onMissing, action -> SenderSettings.table(required, plan, name, action, ttl));
   }
 
   @Override

@@ -1,6 +1,8 @@
 package org.questdbsf.spark.write.plan;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.annotation.Nullable;
 import org.questdbsf.error.AdvisedSettings;
@@ -8,6 +10,7 @@ import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -30,23 +33,46 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
             .noneMatch(column -> column.name().equalsIgnoreCase(designated.orElse("")));
   }
 
-  private List<ColumnPlan> unused() {
-    return fallBackToServer() ? plan.columns().stream().filter(this::counts).toList() : List.of();
-  }
-
   private boolean counts(ColumnPlan column) {
     boolean isDate = SparkType.of(column.source()) == SparkType.DATE;
-    return column.target().isTime() && (!isDate || (table != null && !isInTable(column)));
+    return column.target().isTime() && (!isDate || (table != null && !isInTable(column.name())));
   }
 
-  private boolean isInTable(ColumnPlan column) {
-    return table != null && table.columnType(column.name()).isPresent();
+  private boolean isInTable(String column) {
+    return table != null && table.columnType(column).isPresent();
   }
 
   /** CONFIG_MISSING, if the rows have timestamps and would get the server's time. */
   public Optional<SfException> rejection() {
-    List<ColumnPlan> own = unused();
-    if (own.isEmpty()) {
+    return rejection(
+        plan.columns().stream().filter(this::counts).map(ColumnPlan::name).toList(), "");
+  }
+
+  /**
+   * As {@link #rejection()}, for times that are text or numbers, which only a task sees.
+   *
+   * <p>A table that the connector or the server has created with the server's time calls it {@code
+   * timestamp}, and keeps such times in a column of their own.
+   */
+  public Optional<SfException> rejection(TableBlock first, Instant now) {
+    if (table == null || !fallBackToServer()) {
+      return Optional.empty();
+    }
+    boolean isServers = table.designated().filter("timestamp"::equals).isPresent();
+    Map<String, TimeLikeValues.Kind> own = TimeLikeValues.in(first, now);
+    own.entrySet()
+        .removeIf(column ->
+            isInTable(column.getKey())
+                && (isServers || column.getValue() == TimeLikeValues.Kind.DATES));
+    return rejection(
+        List.copyOf(own.keySet()),
+        own.containsValue(TimeLikeValues.Kind.NUMBERS)
+            ? ", and give the unit of numbers in timestamp_unit"
+            : "");
+  }
+
+  private Optional<SfException> rejection(List<String> own, String andUnit) {
+    if (own.isEmpty() || !fallBackToServer()) {
       return Optional.empty();
     }
     String designated = table == null ? null : table.designated().orElse(null);
@@ -57,14 +83,15 @@ public record OwnTimestamps(SfOptions options, RowPlan plan, @Nullable TableDesc
       fix = "Add a column '%s' with each row's timestamp".formatted(designated);
     } else {
       mustChoose = own.size() > 1;
-      fix = mustChoose ? "Set timestamp to one of them" : "Set timestamp=" + own.get(0).name();
+      fix = mustChoose ? "Set timestamp to one of them" : "Set timestamp=" + own.get(0);
       fix += designated == null ? "" : ", or rename that column to '" + designated + "'";
+      fix += andUnit;
     }
     SfException error =
         OptionRules.missing(
             ("the designated timestamp of %s would get the server's time, although the rows have"
                     + " timestamps in %s. %s. To store the server's time, set server_timestamp=on.")
-                .formatted(options.target(), own.stream().map(ColumnPlan::name).toList(), fix));
+                .formatted(options.target(), own, fix));
     error.with(AdvisedSettings.of(SfOption.SERVER_TIMESTAMP.key(), "on"));
     return Optional.of(mustChoose ? error.with(Reason.SEVERAL_TIMESTAMPS) : error);
   }

@@ -5,6 +5,7 @@ import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.Reason;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.rows.Numbering;
 
@@ -16,8 +17,8 @@ public sealed interface Route extends Serializable {
    * @param keys the table's deduplication keys; empty if it has none, or is unknown
    * @param isTableKnown whether the driver has seen the table
    */
-  static Route ofAppend(SfOptions options, RowPlan plan, List<String> keys, boolean isTableKnown) {
-    if (plan.versionColumn(options).isPresent()) {
+  static Route ofAppend(SfOptions options, List<String> keys, boolean isTableKnown) {
+    if (options.isSet(SfOption.VERSION_COLUMN)) {
       return Held.VERSIONS;
     } else if (!keys.isEmpty()) {
       return Direct.UPSERT;
@@ -65,9 +66,15 @@ public sealed interface Route extends Serializable {
    * @param ttl the time to live that the staging table lacks until its rows are counted, or null
    * @param appends false for an overwrite, a creation and a MERGE, which replace no row unawares
    * @param comparesKeys whether the commit rejects different rows with equal keys
+   * @param createsTable whether the user's table is missing until the commit
    */
   record Staged(
-      Numbering numbering, long maxBytes, String ttl, boolean appends, boolean comparesKeys)
+      Numbering numbering,
+      long maxBytes,
+      String ttl,
+      boolean appends,
+      boolean comparesKeys,
+      boolean createsTable)
       implements Route {
     public void checkSize(long bytes) {
       Route.checkSize(bytes, maxBytes);

@@ -15,26 +15,31 @@ import org.questdbsf.spark.options.SfOptions;
 /**
  * What the driver's checks leave to the tasks, which see the rows and their tables.
  *
- * @param checkedColumns omitted columns that need no warning, because they were found empty or
- *     {@code values} protects them
+ * @param omitted the columns that the driver has found missing in the rows of a stream
  * @param values null unless a restarted stream lacks columns that have values
  * @param keySources the folded names of the tables from which the rows have copied their {@link
  *     KafkaKeys}; empty if the driver has seen the target
+ * @param mayLoseTimes whether the rows may get the server's time, although nobody has asked for it
+ * @param newTables how lanes create a table that the driver has not
  */
 public record RowGuards(
-    List<String> checkedColumns, @Nullable Values values, Set<String> keySources)
+    List<String> omitted,
+    @Nullable Values values,
+    Set<String> keySources,
+    boolean mayLoseTimes,
+    NewTables newTables)
     implements Serializable {
-  public static final RowGuards NONE = new RowGuards(List.of(), null, Set.of());
+  public static final RowGuards NONE =
+      new RowGuards(List.of(), null, Set.of(), false, NewTables.PLAIN);
 
   /**
    * The time range of the stored values in omitted columns. The designated timestamp is always a
-   * key, so a row outside that range erases none, and costs no request. Within it, the keys decide.
+   * key, so a row within that range may erase one, and must wait for the server.
    *
    * @param isCurrent whether the table had applied its WAL, so that queries show all of these keys
    * @param subject names the columns and their table
    */
-  public record Values(
-      List<String> columns, TimeSpan times, boolean isCurrent, String subject, String advice)
+  public record Values(TimeSpan times, boolean isCurrent, String subject, String advice)
       implements Serializable {
     /** Whether a row of the block is within the range. */
     public boolean concerns(TableBlock block) {
@@ -45,15 +50,6 @@ public record RowGuards(
         }
       }
       return false;
-    }
-
-    /** The error for a row that has the keys of a stored value. */
-    public SfException erased(long micros) {
-      return new SfException(
-          ErrorCode.COLUMNS_OMITTED,
-          ("the rows lack the %s. The stream's row at %s would erase a value that may be stored"
-                  + " there under its deduplication keys. %s")
-              .formatted(subject, new TimeSpan(micros, micros).oldest(), advice));
     }
 
     /** The error for a row within the range, if its keys cannot be compared. */
@@ -68,7 +64,12 @@ public record RowGuards(
   }
 
   public RowGuards withKeySources(Set<String> tables) {
-    return new RowGuards(checkedColumns, values, tables);
+    return new RowGuards(omitted, values, tables, mayLoseTimes, newTables);
+  }
+
+  /** The guards for a staging table, which has no stored values and is never created by a lane. */
+  RowGuards forStaging() {
+    return new RowGuards(List.of(), null, Set.of(), mayLoseTimes, NewTables.PLAIN);
   }
 
   /** The error of rows whose Kafka keys were read from the table that they go to. */

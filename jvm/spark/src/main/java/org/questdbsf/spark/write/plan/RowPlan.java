@@ -7,21 +7,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.questdbsf.admission.RecordedCast;
-import org.questdbsf.admission.TextColumn;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.staged.rows.Numbering;
 
 /**
@@ -33,16 +32,15 @@ import org.questdbsf.staged.rows.Numbering;
  * @param designated the designated timestamp, or null if the server sets it
  * @param columns all others that are written
  * @param skipped columns that are not written, with their types, for display
- * @param textColumns see {@link TextColumns}; empty if the driver has not seen the table
  */
 public record RowPlan(
     String table,
     int tableOrdinal,
     ColumnPlan designated,
     List<ColumnPlan> columns,
-    List<String> skipped,
-    List<TextColumn> textColumns)
+    List<String> skipped)
     implements Serializable {
+  private static final String BARE_NULLS = " " + SparkType.displayName(DataTypes.NullType);
 
   /** The ordinal of a staging table's hidden column, which no row of Spark has. */
   public static final int ROW_NUMBER = Integer.MAX_VALUE;
@@ -53,7 +51,6 @@ public record RowPlan(
   public RowPlan {
     columns = List.copyOf(columns);
     skipped = List.copyOf(skipped);
-    textColumns = List.copyOf(textColumns);
   }
 
   /** Whether the designated timestamp is the hidden constant. */
@@ -61,20 +58,15 @@ public record RowPlan(
     return designated != null && designated.ordinal == CONSTANT_TIME;
   }
 
-  /** Whether the rows have this column as a null without a type, which is not sent. */
-  public boolean hasOnlyNullsIn(String column) {
-    String shown = column + " " + SparkType.displayName(DataTypes.NullType);
-    return skipped.stream().anyMatch(shown::equalsIgnoreCase);
-  }
-
-  /** Creates a plan that was not compared with a table. */
-  public RowPlan(
-      String table,
-      int tableOrdinal,
-      ColumnPlan designated,
-      List<ColumnPlan> columns,
-      List<String> skipped) {
-    this(table, tableOrdinal, designated, columns, skipped, List.of());
+  /** The folded names of the columns whose values the rows state, if only as bare nulls. */
+  public Set<String> statedColumns() {
+    Stream<String> nulls =
+        skipped.stream()
+            .filter(shown -> shown.endsWith(BARE_NULLS))
+            .map(shown -> shown.substring(0, shown.length() - BARE_NULLS.length()));
+    return Stream.concat(columns.stream().map(ColumnPlan::name), nulls)
+        .map(Names::fold)
+        .collect(Collectors.toSet());
   }
 
   /** All columns that are written, the designated timestamp among them, in the rows' order. */
@@ -98,24 +90,13 @@ public record RowPlan(
               ColumnType.of(QwpType.LONG),
               Choice.REQUESTED));
     }
-    return new RowPlan(staging, tableOrdinal, designated, all, skipped, textColumns);
+    return new RowPlan(staging, tableOrdinal, designated, all, skipped);
   }
 
   /** Returns the plan with each column, the designated timestamp too, changed by a function. */
   RowPlan withColumns(UnaryOperator<ColumnPlan> change) {
     ColumnPlan time = designated == null ? null : change.apply(designated);
-    return new RowPlan(
-        table, tableOrdinal, time, columns.stream().map(change).toList(), skipped, textColumns);
-  }
-
-  /**
-   * The {@code version_column} that an append compares with the stored rows. The designated
-   * timestamp needs no comparison, because it is a key.
-   */
-  public Optional<String> versionColumn(SfOptions options) {
-    return options
-        .text(SfOption.VERSION_COLUMN)
-        .filter(name -> designated == null || !name.equalsIgnoreCase(designated.name()));
+    return new RowPlan(table, tableOrdinal, time, columns.stream().map(change).toList(), skipped);
   }
 
   /** Lists the columns and their types in one line. */
@@ -158,8 +139,7 @@ public record RowPlan(
         tableOrdinal,
         designated == null ? null : designated.fittedTo(timeType),
         columns.stream().map(c -> c.fittedTo(types.get(Names.fold(c.name)))).toList(),
-        skipped,
-        textColumns);
+        skipped);
   }
 
   /** Returns the plan with its times in the units of a table, whatever the options ask for. */
@@ -167,12 +147,6 @@ public record RowPlan(
     Map<Integer, ColumnPlan> fitted = new HashMap<>();
     fittedTo(facts).inOrder().forEach(column -> fitted.put(column.ordinal, column));
     return withColumns(column -> column.target.isTime() ? fitted.get(column.ordinal) : column);
-  }
-
-  /** Returns the plan with the {@link #textColumns} of a table. */
-  RowPlan withTextColumnsOf(TableDescription facts) {
-    return new RowPlan(
-        table, tableOrdinal, designated, columns, skipped, TextColumns.of(this, facts));
   }
 
   /** Returns the plan with nanoseconds in those of these time columns whose table is not known. */

@@ -66,7 +66,7 @@ public final class SchemaCheck {
           ErrorCode.TABLE_MISMATCH,
           "table '%s' is incompatible: %s.".formatted(StandIns.shown(live.name()), mismatch.get()));
     }
-    return plan.withTimesOf(live).withTextColumnsOf(live);
+    return plan.withTimesOf(live);
   }
 
   /** Refuses what fails with any table, before a server is asked. */

@@ -1,11 +1,12 @@
 package org.questdbsf.spark.write.plan;
 
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import javax.annotation.Nullable;
 import org.questdbsf.admission.OmittedColumns;
+import org.questdbsf.admission.ValueRules;
 import org.questdbsf.error.AdvisedSettings;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -17,58 +18,45 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.RowPlan.ColumnPlan;
 
 /**
- * Finds where QuestDB would invent false or 0, because a BOOLEAN, BYTE or SHORT has no null. The
- * options that allow this for a null, such as {@code nulls_boolean=zero}, allow it here too.
+ * Words the errors for where QuestDB would invent false or 0, because a BOOLEAN, BYTE or SHORT has
+ * no null. The options that allow this for a null, such as {@code nulls_boolean=zero}, allow it
+ * here too.
  */
 public final class ZeroFills {
   private ZeroFills() {}
 
-  /** The columns of a table that new rows would get false or 0 in. */
-  public static OmittedColumns ofNewRows(SfOptions options, RowPlan plan, TableDescription table) {
-    List<String> written = plan.columns().stream().map(ColumnPlan::name).toList();
-    return OmittedColumns.of(table, written).zeroFilled(SenderSettings.rules(options));
+  /** The rules of a write with these options. Takes null for a missing table. */
+  public static ValueRules rules(SfOptions options, @Nullable TableDescription table) {
+    Set<QwpType> zeros =
+        OmittedColumns.ZERO_FILLED.stream()
+            .filter(type -> options.is(SenderSettings.NULLS.get(type), "zero"))
+            .collect(Collectors.toSet());
+    return new ValueRules(table == null ? null : table.name(), table, zeros, options.allowed());
   }
 
-  /** TABLE_MISMATCH for the result of {@link #ofNewRows}, unless that is empty. */
-  public static Optional<SfException> rejection(OmittedColumns missing) {
-    if (missing.isEmpty()) {
-      return Optional.empty();
-    }
+  /** TABLE_MISMATCH for omitted columns. */
+  static SfException rejection(OmittedColumns missing) {
     Map<String, String> zeros = new LinkedHashMap<>();
     missing
         .names()
         .forEach(name -> zeros.put(option(missing.zeroFilledType(name).orElseThrow()), "zero"));
     String settings =
         zeros.keySet().stream().map(key -> key + "=zero").collect(Collectors.joining(" and "));
-    return Optional.of(
-        new SfException(
-                ErrorCode.TABLE_MISMATCH,
-                ("the rows lack the %s, which cannot hold a null, so they would get false or 0"
-                        + " there. If a missing value means that, set %s. Otherwise write these"
-                        + " columns too%s.")
-                    .formatted(missing, settings, missing.whereToAdd()))
-            .with(AdvisedSettings.of(zeros)));
+    return new SfException(
+            ErrorCode.TABLE_MISMATCH,
+            ("the rows lack the %s, which cannot hold a null, so they would get false or 0"
+                    + " there. If a missing value means that, set %s. Otherwise write these"
+                    + " columns too%s.")
+                .formatted(missing, settings, missing.whereToAdd()))
+        .with(AdvisedSettings.of(zeros));
   }
 
-  /** TABLE_MISMATCH if the rows add a column in which any stored row would get false or 0. */
-  public static Optional<SfException> ofNewColumns(
-      SfOptions options, RowPlan plan, TableDescription table) {
+  /** TABLE_MISMATCH for a column that a write would add. */
+  static SfException ofNewColumn(SfOptions options, String table, ColumnPlan column) {
     String ofFlag = options.isSet(SfOption.JSON_COLUMN) ? "declare the field as" : "cast it to";
-    return plan.columns().stream()
-        .filter(column -> table.columnType(column.name()).isEmpty())
-        .filter(column -> areForbidden(options, column.target().type()))
-        .findFirst()
-        .map(column -> {
-          QwpType type = column.target().type();
-          String how = type == QwpType.BOOLEAN ? ofFlag : "change its entry in column_types to";
-          return rejection(table.name(), column.name(), type, how, "");
-        });
-  }
-
-  /** Whether the options forbid that older rows get false or 0 in a new column of this type. */
-  public static boolean areForbidden(SfOptions options, QwpType type) {
-    return OmittedColumns.ZERO_FILLED.contains(type)
-        && !options.is(SenderSettings.NULLS.get(type), "zero");
+    QwpType type = column.target().type();
+    String how = type == QwpType.BOOLEAN ? ofFlag : "change its entry in column_types to";
+    return rejection(table, column.name(), type, how, "");
   }
 
   /**

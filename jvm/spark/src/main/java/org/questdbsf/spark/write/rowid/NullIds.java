@@ -152,4 +152,11 @@ public final class NullIds {
             : UTF8String.fromString(new UUID(high, lowHalf++).toString());
     return copy;
   }
+
+  /** How the rows of an append get IDs of their own. */
+  public static String renewal(LaneSettings settings) {
+    return settings.isInStream()
+        ? "drop the column sf_row_id and set exactly_once=on"
+        : "fill the column sf_row_id with uuid() and set atomic=on";
+  }
 }

@@ -17,8 +17,7 @@ import org.questdbsf.spark.internals.UnsafeRows;
 
 /**
  * Hashes whole values of one type, to order the rows that tie in Spark's sort. The order of a map's
- * entries does not count. Unlike {@code ValueHash}, it decides ids, and so must never change. Not
- * thread-safe.
+ * entries does not count. It decides ids, and so must never change. Not thread-safe.
  */
 final class TieHash {
   private final DataType type;

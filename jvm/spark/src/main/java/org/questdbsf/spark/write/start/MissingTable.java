@@ -1,23 +1,31 @@
 package org.questdbsf.spark.write.start;
 
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
 import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
 import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.Partitioning;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableNotes;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.spark.internals.SessionSettings;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.EnclosingBatch;
 import org.questdbsf.spark.write.plan.FlatSchema;
+import org.questdbsf.spark.write.plan.NewTables;
 import org.questdbsf.spark.write.plan.OwnTimestamps;
 import org.questdbsf.spark.write.plan.RowPlan;
 
@@ -64,7 +72,33 @@ final class MissingTable {
    */
   SfOptions decide(SfOptions options, boolean answers, Consumer<Warning> warnings) {
     action = actionFor(options, answers);
-    return target.isMissing() && action.creates() ? ofNewTable(options, warnings) : options;
+    if (!target.isMissing() || !action.creates()) {
+      return options;
+    }
+    Optional<SfException> namesake =
+        new NewTables(catalogs(), TableNotes.NONE).objectionTo(options.get(SfOption.TABLE));
+    if (namesake.isPresent()) {
+      throw namesake.get();
+    }
+    return ofNewTable(options, warnings);
+  }
+
+  private static Set<String> catalogs() {
+    return NewTables.catalogsIn(
+        SessionSettings.ofActiveSession().isEmpty()
+            ? Map.of()
+            : SessionSettings.all(SparkSession.active()));
+  }
+
+  /** How lanes create a table that the driver could not, or that the rows name. */
+  NewTables forLanes(SfOptions options) {
+    var columns = new PartitionColumns(options, flat.schema());
+    Partitioning named = columns.of(options.text(SfOption.TIMESTAMP));
+    return new NewTables(
+        catalogs(),
+        new TableNotes(
+            named.columns().isEmpty() ? List.of() : named.entries(),
+            newTime != null && !newTime.isHidden()));
   }
 
   OnMissingTable action() {

@@ -34,7 +34,9 @@ final class NewTableTime {
     }
     FlatSchema judged =
         rows != null ? flat : new FlatSchema(flat.options(), nullable(frame, streaming));
-    this.choice = new TimeChoice(judged, frame, rows, /* replaced= */ null, /* tried= */ true);
+    this.choice =
+        new TimeChoice(
+            judged, frame, rows, /* replaced= */ null, TimeChoice.Occasion.WRITE_WITHOUT_TRIAL);
     this.chosen = choice.options();
   }
 

@@ -29,7 +29,7 @@ import org.questdbsf.spark.write.plan.TypesToRecord;
  * The rule of {@code overwriteSchema}. An overwrite keeps its table and can only add columns, so it
  * is rejected if the table would not end with the columns of the rows.
  */
-final class SchemaOverwrite {
+public final class SchemaOverwrite {
   private SchemaOverwrite() {}
 
   /** Looks up the table's recorded types, and applies the rule. */
@@ -44,6 +44,24 @@ final class SchemaOverwrite {
   }
 
   static void check(
+      SfOptions options,
+      StructType rows,
+      TableDescription table,
+      Map<String, RecordedType> recorded) {
+    List<String> changes = changes(options, rows, table, recorded);
+    if (!changes.isEmpty()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("overwriteSchema would %s, but this overwrite keeps table '%s' and can only add columns."
+                  + " Use saveAsTable with the catalog, which replaces the table, or remove the"
+                  + " option to keep its columns.")
+              .formatted(
+                  Escaping.excerpt(String.join(", ", changes)), StandIns.shown(table.name())));
+    }
+  }
+
+  /** How a table of the rows would differ from this one, beside further columns. */
+  public static List<String> changes(
       SfOptions options,
       StructType rows,
       TableDescription table,
@@ -74,15 +92,7 @@ final class SchemaOverwrite {
                     .formatted(name, from.orElse(stored), to.orElse(column.target().ddl())));
           }
         });
-    if (!changes.isEmpty()) {
-      throw new SfException(
-          ErrorCode.TABLE_MISMATCH,
-          ("overwriteSchema would %s, but this overwrite keeps table '%s' and can only add columns."
-                  + " Use saveAsTable with the catalog, which replaces the table, or remove the"
-                  + " option to keep its columns.")
-              .formatted(
-                  Escaping.excerpt(String.join(", ", changes)), StandIns.shown(table.name())));
-    }
+    return changes;
   }
 
   /** Whether the column is a timestamp that the rows need not bring. */

@@ -1,8 +1,10 @@
 package org.questdbsf.spark.write.start;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.annotation.Nullable;
@@ -33,6 +35,7 @@ import org.questdbsf.spark.write.plan.ExactWrites;
 import org.questdbsf.spark.write.plan.FlatSchema;
 import org.questdbsf.spark.write.plan.ImpliedOptions;
 import org.questdbsf.spark.write.plan.LaneSettings;
+import org.questdbsf.spark.write.plan.NewTables;
 import org.questdbsf.spark.write.plan.OwnTimestamps;
 import org.questdbsf.spark.write.plan.RecordedColumns;
 import org.questdbsf.spark.write.plan.Route;
@@ -40,8 +43,10 @@ import org.questdbsf.spark.write.plan.RowGuards;
 import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.plan.SchemaCheck;
 import org.questdbsf.spark.write.plan.SenderSettings;
+import org.questdbsf.spark.write.plan.TableValues;
+import org.questdbsf.spark.write.plan.TableValues.Fact;
+import org.questdbsf.spark.write.plan.TableValues.Objection;
 import org.questdbsf.spark.write.plan.TaskSlots;
-import org.questdbsf.spark.write.plan.TextColumns;
 import org.questdbsf.spark.write.plan.TxnOptions;
 import org.questdbsf.staged.request.Replaced;
 import org.slf4j.Logger;
@@ -67,7 +72,8 @@ public final class StartCheck {
 
   @Nullable private Replaced replaced; // null for an append
   @Nullable private OmittedColumns omitted;
-  private RowGuards guards = RowGuards.NONE;
+  private List<String> omittedInStream = List.of();
+  @Nullable private RowGuards.Values valuesAtRestart;
   private Consumer<WriteFacts> queryRules = facts -> {};
   private SfOptions options;
   private SenderConfig config;
@@ -143,11 +149,22 @@ public final class StartCheck {
         mustStay ? OnMissingTable.FAIL : creation.action(), // it exists now; losing it is an error
         mayHaveExpired && target.times() != null ? target.times().withExpired() : target.times(),
         keys,
-        Route.ofAppend(options, plan, keys, /* isTableKnown= */ target.times() != null),
+        Route.ofAppend(options, keys, /* isTableKnown= */ target.times() != null),
         recorded,
         letters,
         enclosing,
-        guards);
+        guards());
+  }
+
+  private RowGuards guards() {
+    boolean isSeen = target.admitted() != null;
+    var own = new OwnTimestamps(options, plan, target.admitted());
+    return new RowGuards(
+        omittedInStream,
+        valuesAtRestart,
+        Set.of(),
+        own.fallBackToServer(),
+        isSeen ? NewTables.PLAIN : creation.forLanes(options));
   }
 
   /**
@@ -248,6 +265,7 @@ public final class StartCheck {
     if (live != null && replaced != null && options.on(SfOption.OVERWRITE_SCHEMA)) {
       SchemaOverwrite.check(options, schema, live, config.connectSettings());
     }
+    VersionRules.requireNoKey(options, live);
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
       creation.checkServerTime(options, plan);
@@ -305,29 +323,26 @@ public final class StartCheck {
     if (table == null) {
       return;
     }
-    Optional<SfException> ofTimes = new OwnTimestamps(options, plan, table).rejection();
-    if (ofTimes.isPresent()) {
-      throw ofTimes.get();
-    }
-    if (!plan.textColumns().isEmpty()) {
-      throw TextColumns.rejection(plan.textColumns(), config.connectSettings());
-    }
     var stored = new StoredValues(target.sql(), target.server(), table);
-    var rules = new ValueRules(stored, options, plan, schema);
-    boolean mayReplaceAll = // a preview is not told the save mode
-        reach == Reach.READ
-            ? options.isSet(SfOption.ALLOW_TRUNCATE) && options.on(SfOption.ALLOW_TRUNCATE)
-            : replaced instanceof Replaced.All;
-    if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
-      rules.checkNewColumns();
+    var values = new TableValues(options, plan, table);
+    var omissions = new Omissions(stored, values, enclosing, /* upserts= */ replaced == null);
+    for (Objection objection :
+        values.objections(factsOfValues(reach, omissions), config.connectSettings())) {
+      if (!objection.clearance().isGiven(stored)) {
+        throw objection.error().get();
+      }
     }
-    // The other rules depend on the save mode, or on the stream's checkpoint.
-    if (reach == Reach.READ && !streaming && enclosing == null) {
-      rules.checkZeros(/* resumes= */ false);
-    } else if (reach == Reach.CREATE && streaming) {
-      guards = rules.checkStream(creation.resumes());
-    } else if (reach == Reach.CREATE) {
-      omitted = rules.checkBatch(/* upserts= */ replaced == null, enclosing);
+    // The omitted values depend on the save mode, or on the stream's checkpoint.
+    if (reach != Reach.CREATE) {
+      return;
+    }
+    if (streaming || enclosing != null) {
+      omittedInStream = values.omitted().names();
+    }
+    if (streaming) {
+      valuesAtRestart = omissions.checkStream(creation.resumes());
+    } else {
+      omitted = omissions.checkBatch();
       if (!omitted.isEmpty() && !staged) {
         LOG.info(
             "The rows lack the {}, so they are staged to check that no value is lost.", omitted);
@@ -335,6 +350,25 @@ public final class StartCheck {
         admit(reach); // a staged write needs more of the table's description
       }
     }
+  }
+
+  private Set<Fact> factsOfValues(Reach reach, Omissions omissions) {
+    Set<Fact> facts = EnumSet.noneOf(Fact.class);
+    boolean mayReplaceAll = // a preview is not told the save mode
+        reach == Reach.READ
+            ? options.isSet(SfOption.ALLOW_TRUNCATE) && options.on(SfOption.ALLOW_TRUNCATE)
+            : replaced instanceof Replaced.All;
+    if (!mayReplaceAll || options.isSet(SfOption.REPLACE_WHERE)) {
+      facts.add(Fact.KEEPS_ROWS);
+    }
+    boolean mayBeStream =
+        reach == Reach.TABLE || (reach == Reach.READ && (streaming || enclosing != null));
+    if (mayBeStream || omissions.hasPassed()) {
+      facts.add(Fact.HAS_PASSED);
+    } else if (creation.resumes()) {
+      facts.add(Fact.RESUMES);
+    }
+    return facts;
   }
 
   /** Says which old rows the write replaces; null for an append. */
@@ -394,7 +428,8 @@ public final class StartCheck {
     boolean expires = live != null && live.ttl().isPresent();
     target.admit(
         SenderSettings.table(options, plan, spec.table(), action),
-        /* backfilled= */ staged || (expires && options.commitOn().onDisk()));
+        /* backfilled= */ staged || (expires && options.commitOn().onDisk()),
+        config.reconnectMaxDurationMillis());
   }
 
   /** After {@link #run}: the omitted columns whose values a staged commit must keep, if any. */

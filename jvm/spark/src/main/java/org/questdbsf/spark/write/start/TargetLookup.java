@@ -28,6 +28,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.Wait;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -46,6 +47,7 @@ final class TargetLookup {
 
   private final Consumer<Warning> warnings;
   private ServerProbe probe;
+  private ConnectSettings servers;
   @Nullable private Endpoint server; // the host that has answered
   private long run; // 0 for a preview
   private String status = WritePreview.UNKNOWN;
@@ -68,6 +70,7 @@ final class TargetLookup {
   void connect(ConnectSettings settings, boolean waits, long ofRun) throws InterruptedException {
     run = ofRun;
     probe = new ServerProbe(settings);
+    servers = settings;
     server = probe.reach().orElse(null);
     if (server == null) {
       ConnectRefusal.throwIfPermanent(probe.failures(), waits);
@@ -139,15 +142,16 @@ final class TargetLookup {
    * Checks or creates the table, as each connection does before it sends rows.
    *
    * @param backfilled whether to ask what old rows need
+   * @param patienceMillis how long to try to record a table that it has created
    */
-  void admit(TableSpec spec, boolean backfilled) throws InterruptedException {
+  void admit(TableSpec spec, boolean backfilled, long patienceMillis) throws InterruptedException {
     try {
       if (!isMissing()) {
         TableCompatibility.verifyRows(server, spec, live());
       }
       TableCheck check = tableCheck(spec);
       check.leaveOmissions();
-      check.admitAsOfRun(server, backfilled);
+      admitAndRecord(check, spec.table(), backfilled, patienceMillis);
       admitted = check.facts(spec.table()).orElse(null);
       long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
       times =
@@ -156,6 +160,32 @@ final class TargetLookup {
               check.known().get(spec.table()).readOnly());
     } catch (AdmissionDenied e) {
       postpone(e);
+    }
+  }
+
+  /**
+   * The lanes cannot tell that this write has created a table, so its record is not left to them.
+   */
+  private void admitAndRecord(
+      TableCheck check, String table, boolean backfilled, long patienceMillis)
+      throws AdmissionDenied, InterruptedException {
+    Wait wait = Wait.doubling(EngineContext.shared().clock(), 100, 2000).atMost(patienceMillis);
+    while (true) {
+      try {
+        check.admitAsOfRun(server, backfilled);
+        return;
+      } catch (AdmissionDenied e) {
+        if (e.terminal() || !check.isUnrecorded(table)) {
+          throw e;
+        } else if (wait.isOver()) {
+          throw new SfException(
+              ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
+              "table '%s' was created, but its Spark types could not be recorded: %s No row was stored. Drop the empty table, and run the write again."
+                  .formatted(table, e.getMessage()),
+              e);
+        }
+        wait.pause();
+      }
     }
   }
 
@@ -212,8 +242,9 @@ final class TargetLookup {
     return lookupBegan;
   }
 
+  /** Each request has its own few seconds, because Spark may work for long between two of them. */
   SqlOverHttp sql() {
-    return new SqlOverHttp(probe.bounded());
+    return new SqlOverHttp(servers.within(ServerProbe.MILLIS));
   }
 
   /** The host that has answered, or null. */

@@ -14,13 +14,16 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.admission.ValueRules;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.Reason;
 import org.questdbsf.error.Warning;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.WarningLog;
+import org.questdbsf.spark.options.Cures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -41,10 +44,12 @@ import org.slf4j.Logger;
  *
  * <p>A table that starts empty takes its only timestamp, or else a time column that is NOT NULL, or
  * else the server's time. If the times may differ between runs, as with {@code rand()}, it takes
- * the only timestamp or else the server's time. With {@code dedup_keys} or {@code ttl} it takes the
- * only timestamp or the only date whatever its values, and the user must choose among several. With
- * {@code on_row_error=dead_letter} it takes the only timestamp whatever its values. With {@code
- * commit_on=store}, or a type with nanoseconds, a lone timestamp is read before the write too.
+ * the only timestamp or else the server's time. A write with {@code dedup_keys} considers only the
+ * columns that they name, since the timestamp is always a key. With those or {@code ttl} it takes
+ * the only timestamp or the only date whatever its values, and the user must choose among several.
+ * With {@code on_row_error=dead_letter} it takes the only timestamp whatever its values. With
+ * {@code commit_on=store}, or a type with nanoseconds, a lone timestamp is read before the write
+ * too.
  */
 public final class TimeChoice {
   private static final Logger LOG = EscapingLogger.of(TimeChoice.class);
@@ -65,8 +70,18 @@ public final class TimeChoice {
    *
    * @param options and {@code frame} make the {@link FlatSchema} in which it has this ordinal
    */
-  public record Bounds(SfOptions options, StructType frame, int ordinal, long first, long last)
+  public record Bounds(
+      SfOptions options, StructType frame, int ordinal, boolean isDate, long first, long last)
       implements Serializable {}
+
+  /** What creates the table. */
+  public enum Occasion {
+    /** CREATE TABLE or REPLACE TABLE without rows. */
+    DEFINITION,
+    WRITE,
+    /** A write whose trial has failed, or that cannot have one. */
+    WRITE_WITHOUT_TRIAL
+  }
 
   private final SfOptions options;
   private final TableDescription replaced;
@@ -80,20 +95,23 @@ public final class TimeChoice {
    *
    * @param rows null if the table starts empty
    * @param replaced null if the table is new
-   * @param tried whether a trial of these rows has failed, or is impossible
    */
   public TimeChoice(
       FlatSchema flat,
       StructType frame,
       Dataset<?> rows,
       TableDescription replaced,
-      boolean tried) {
+      Occasion occasion) {
     this.options = flat.options();
     this.replaced = replaced;
-    this.columns =
+    List<TimeColumn> all =
         TimeColumn.of(flat, frame).stream()
             .sorted(Comparator.comparingInt(TimeChoice::rank))
             .toList();
+    this.columns =
+        occasion == Occasion.DEFINITION || all.stream().anyMatch(this::wasDesignated)
+            ? all
+            : amongKeys(all);
     boolean needsValues = rows != null && !columns.isEmpty() && !keepsServerTime();
     Optional<TimeColumn> lone =
         lone()
@@ -101,7 +119,8 @@ public final class TimeChoice {
             .filter(column -> replaced == null || wasDesignated(column));
     boolean certain = lone.isPresent() && takesAnyValue();
     // Rows that a failed trial had left on disk would reach the table of the next attempt.
-    boolean mayTry = needsValues && !certain && !tried && !options.commitOn().onDisk();
+    boolean mayTry =
+        needsValues && !certain && occasion == Occasion.WRITE && !options.commitOn().onDisk();
     this.trial =
         lone.filter(column -> mayTry && !column.kind().isNanos())
             .map(column -> bounds(column, flat, frame));
@@ -111,20 +130,49 @@ public final class TimeChoice {
             : Map.of();
   }
 
+  private List<TimeColumn> amongKeys(List<TimeColumn> all) {
+    List<String> keys = options.list(SfOption.DEDUP_KEYS);
+    if (all.isEmpty() || !ValueRules.areOfUser(keys)) {
+      return all;
+    }
+    List<TimeColumn> named =
+        all.stream()
+            .filter(column -> keys.stream().anyMatch(column.name()::equalsIgnoreCase))
+            .toList();
+    if (named.isEmpty()) {
+      throw OptionRules.missing(
+              Cures.chooseTimeForKeys(options, all.stream().map(TimeColumn::name).toList()))
+          .with(Reason.SEVERAL_TIMESTAMPS);
+    }
+    return named;
+  }
+
+  /** What a write must watch to find out that a table's designated timestamp does not suit it. */
+  public static Optional<Bounds> trialOf(
+      TableDescription table, FlatSchema flat, StructType frame) {
+    return TimeColumn.of(flat, frame).stream()
+        .filter(column -> column.name().equalsIgnoreCase(table.designated().orElse(null)))
+        .filter(column -> column.kind() != SparkType.LONG && !column.kind().isNanos())
+        .map(column -> bounds(column, flat, frame))
+        .findAny();
+  }
+
   /** What the write must watch, if the choice rests on values that nobody has seen. */
   public Optional<Bounds> trial() {
     return trial;
   }
 
-  private Bounds bounds(TimeColumn column, FlatSchema flat, StructType frame) {
+  private static Bounds bounds(TimeColumn column, FlatSchema flat, StructType frame) {
+    SfOptions options = flat.options();
     ZoneId zone =
-        column.kind() == SparkType.TIMESTAMP
+        column.kind() == SparkType.TIMESTAMP || column.kind() == SparkType.DATE
             ? ZoneOffset.UTC
             : ZoneId.of(options.get(SfOption.NTZ_ZONE));
     return new Bounds(
         options,
         frame,
         flat.schema().fieldIndex(column.name()),
+        column.kind() == SparkType.DATE,
         wallMicros(Instant.EPOCH, zone),
         wallMicros(column.latest(), zone));
   }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write.start;
 
+import java.util.List;
 import javax.annotation.Nullable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -20,8 +21,7 @@ final class VersionRules {
 
   /** Comes before the first connection, which a server without durable commits would reject. */
   static void checkOptions(SfOptions options) {
-    String time = options.text(SfOption.TIMESTAMP).orElse(null);
-    if (options.text(SfOption.VERSION_COLUMN).filter(v -> !v.equalsIgnoreCase(time)).isEmpty()) {
+    if (!options.isSet(SfOption.VERSION_COLUMN)) {
       return;
     }
     if (options.is(SfOption.SQL_PATH, "off")) {
@@ -51,8 +51,35 @@ final class VersionRules {
     }
   }
 
+  /** Rows with different keys never replace each other, so such a version would decide nothing. */
+  static void requireNoKey(SfOptions options, @Nullable TableDescription table) {
+    String version = options.text(SfOption.VERSION_COLUMN).orElse(null);
+    if (version == null) {
+      return;
+    }
+    boolean isTime = version.equalsIgnoreCase(options.text(SfOption.TIMESTAMP).orElse(null));
+    List<String> keys = table != null ? table.dedupKeys() : options.list(SfOption.DEDUP_KEYS);
+    if (!isTime && keys.stream().noneMatch(version::equalsIgnoreCase)) {
+      return;
+    }
+    String newest =
+        isTime
+            ? "timestamp=none, and dedup_keys without that column"
+            : "dedup_keys without that column";
+    throw OptionRules.conflict(
+        "version_column '%s' is %s of %s, so each version would be stored as another row. To keep only the newest, %s %s. To keep every version, remove version_column."
+            .formatted(
+                version,
+                isTime
+                    ? "the designated timestamp, and so a deduplication key"
+                    : "a deduplication key",
+                options.target(),
+                table == null ? "set" : "write to a new table with",
+                newest));
+  }
+
   static void checkColumn(SfOptions options, RowPlan plan) {
-    String name = plan.versionColumn(options).orElse(null);
+    String name = options.text(SfOption.VERSION_COLUMN).orElse(null);
     if (name == null) {
       return;
     }

@@ -5,7 +5,7 @@
  * {@code StartOptions} applies the {@code SparkRules}. {@code TargetLookup} makes the requests, and
  * words a {@code ConnectRefusal}. {@code MissingTable} decides on a new table, whose timestamp
  * {@code NewTableTime} takes from a {@code TimeChoice}. {@code RecordFit} applies the recorded
- * types. {@code ValueRules} rejects columns that would invent or erase values. {@code
+ * types. {@code Omissions} decides how an upsert keeps the values of columns that it lacks. {@code
  * StartWarnings} and {@code StartLog} report the result, and a {@code DryRun} shows it as a {@code
  * WritePreview}, without a write.
  *

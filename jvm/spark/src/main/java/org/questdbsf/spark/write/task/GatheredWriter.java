@@ -10,7 +10,7 @@ import org.questdbsf.spark.internals.UnsafeRows;
 import org.questdbsf.spark.query.GatherRule;
 
 /**
- * Takes the column of the {@link GatherRule} off rows that have it, and says where the rows of
+ * Takes the columns of the {@link GatherRule} off rows that have them, and says where the rows of
  * another task begin. Other rows pass as they are. Not thread-safe.
  */
 public final class GatheredWriter extends ForwardingWriter {
@@ -33,17 +33,20 @@ public final class GatheredWriter extends ForwardingWriter {
       writer.write(row);
       return;
     }
-    int partition = GatherRule.partitionOf(row.getLong(columns));
+    int partition = GatherRule.partitionOf(row.getLong(row.numFields() - 1));
     if (partition != source) {
       source = partition;
       innermost.beginSource(source);
     }
     innermost.nextRowIsOf(source);
+    if (row.numFields() > columns + 1) {
+      innermost.nextRowIsFrom(row.getUTF8String(columns));
+    }
     if (withoutSource == null) {
       // A plugin that replaces Spark's shuffle may have rows of its own kind.
       withoutSource =
           row instanceof UnsafeRow
-              ? UnsafeRows.withoutLastField(schema)
+              ? UnsafeRows.withoutLastFields(schema, row.numFields() - columns)
               : UnsafeRows.copier(schema);
     }
     writer.write(withoutSource.apply(row));

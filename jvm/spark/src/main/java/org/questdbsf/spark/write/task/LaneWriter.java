@@ -1,6 +1,5 @@
 package org.questdbsf.spark.write.task;
 
-import java.io.Serializable;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -9,6 +8,8 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.write.encode.RowFault;
 import org.questdbsf.spark.write.encode.RowRun;
+import org.questdbsf.spark.write.keys.KeyHashes;
+import org.questdbsf.spark.write.keys.TaskKeys;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.lane.Lane;
@@ -25,7 +26,7 @@ public final class LaneWriter {
   private final TaskLanes lanes;
   private final InputPosition position;
   private final LongSupplier rowNumbers; // null unless the write is staged
-  private final TaskObserver observer;
+  @Nullable private final TaskKeys keys;
   private final LaneOrder order;
   private final LaneTotals totals;
   private final HeldOutput held; // null if the task writes to its tables itself
@@ -33,14 +34,13 @@ public final class LaneWriter {
   private long written;
   private long bytesOfEarlierLanes;
 
-  public LaneWriter(
-      WriteTask task, TaskLanes lanes, InputPosition position, TaskObserver observer) {
+  public LaneWriter(WriteTask task, TaskLanes lanes, InputPosition position) {
     LaneSettings settings = task.settings();
     this.task = task;
     this.lanes = lanes;
     this.position = position;
     this.rowNumbers = settings.isStaged() ? settings.staged().numbering().of(task.id()) : null;
-    this.observer = observer;
+    this.keys = task.keys() == null ? null : new TaskKeys(task.keys(), settings);
     this.order = new LaneOrder(task.stamp());
     this.totals = new LaneTotals(task);
     Holding holding = task.holding();
@@ -62,7 +62,7 @@ public final class LaneWriter {
   int appendRun(RowRun run, long firstNumber) throws InterruptedException {
     int count = rows.appendRun(run, firstNumber);
     if (count > 0) {
-      observer.addRun(rows, run, count);
+
       appended(count);
     }
     return count;
@@ -74,7 +74,7 @@ public final class LaneWriter {
     try {
       ensureLane();
       rows.append(row, number);
-      observer.add(rows, row);
+
     } catch (SfException e) {
       return faultOrThrow(e);
     }
@@ -105,6 +105,7 @@ public final class LaneWriter {
     order.enter(lane);
     rows = new TaskRows(task.settings(), lane, task.ref(), task.clock());
     rows.holdIn(held);
+    rows.hashWith(keys);
     if (rowNumbers != null) {
       rows.numberWith(rowNumbers);
     }
@@ -128,7 +129,7 @@ public final class LaneWriter {
     order.leave(rows);
     bytesOfEarlierLanes += rows.bytes();
     lanes.release(true);
-    observer.leaveLane();
+
     rows = null;
   }
 
@@ -202,7 +203,16 @@ public final class LaneWriter {
     return totals;
   }
 
-  Serializable findings() {
-    return observer.findings();
+  /** Says that the next rows have no order with the earlier ones. */
+  void beginRun(boolean isOfFile) throws InterruptedException {
+    if (rows != null) {
+      rows.hashKeys();
+    }
+    keys.beginRun(isOfFile);
+  }
+
+  /** Call it once, after the commit. */
+  KeyHashes keyHashes() throws InterruptedException {
+    return keys == null ? KeyHashes.NONE : keys.finish();
   }
 }

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.write.task;
 
-import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.TaskContext;
@@ -11,6 +10,7 @@ import org.questdbsf.spark.deadletter.executor.LetterLimit;
 import org.questdbsf.spark.json.FieldWatch;
 import org.questdbsf.spark.report.IdDigest;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.write.keys.KeyHashes;
 import org.questdbsf.spark.write.lane.Destinations;
 
 /**
@@ -19,7 +19,7 @@ import org.questdbsf.spark.write.lane.Destinations;
  * @param unsent how many of its rows its lanes have dropped; exact only for lanes in memory
  * @param tables those that it has written to, with the times of their rows
  * @param fields null without {@code json_column}
- * @param findings those of its {@link TaskObserver}
+ * @param keys the hashes of its rows for tables with deduplication keys
  * @param sources how many tasks have made its rows; more than one after a shuffle by the sink
  * @param tally null unless the limit of dead letters is soft
  * @param placement null unless several tasks share an {@code Arrangement}
@@ -34,7 +34,7 @@ public record SfCommitMessage(
     Map<String, TimeSpan> tables,
     Destinations destinations,
     FieldWatch.Seen fields,
-    Serializable findings,
+    KeyHashes keys,
     List<TextColumn> textColumns,
     InputSummary input,
     int sources,
@@ -51,7 +51,7 @@ public record SfCommitMessage(
       Map<String, TimeSpan> tables,
       Destinations destinations,
       FieldWatch.Seen fields,
-      Serializable findings,
+      KeyHashes keys,
       List<TextColumn> textColumns,
       InputSummary input,
       int sources) {
@@ -65,7 +65,7 @@ public record SfCommitMessage(
         tables,
         destinations,
         fields,
-        findings,
+        keys,
         textColumns,
         input,
         sources,
@@ -85,7 +85,7 @@ public record SfCommitMessage(
         tables,
         destinations,
         fields,
-        findings,
+        keys,
         textColumns,
         input,
         sources,
@@ -104,7 +104,7 @@ public record SfCommitMessage(
         tables,
         destinations,
         fields,
-        findings,
+        keys,
         textColumns,
         input,
         sources,
@@ -123,7 +123,7 @@ public record SfCommitMessage(
         tables,
         destinations,
         fields,
-        findings,
+        keys,
         textColumns,
         input,
         sources,

@@ -2,21 +2,26 @@ package org.questdbsf.spark.write.task;
 
 import java.io.IOException;
 import java.util.Optional;
+import javax.annotation.Nullable;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.unsafe.types.UTF8String;
 import org.apache.spark.util.TaskCompletionListener;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.WarningCode;
 import org.questdbsf.runtime.WarningLog;
 import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.internals.FileScans;
 import org.questdbsf.spark.internals.HookWarnings;
 import org.questdbsf.spark.report.SentRows;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.write.keys.KeyHashes;
+import org.questdbsf.spark.write.keys.KeyPlan;
 import org.questdbsf.spark.write.lane.HeldOutput;
 import org.questdbsf.spark.write.pool.TaskLanes;
 import org.slf4j.Logger;
@@ -38,6 +43,9 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
   private final LaneWriter output;
   private final RowErrorPolicy errors;
   private final TaskMetrics metrics;
+  private final boolean keepsInputOrder;
+  private boolean isGathered; // so that the rows name their files
+  @Nullable private UTF8String file; // of the last row; empty without one
   private boolean committed;
 
   public SfDataWriter(
@@ -54,6 +62,7 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
     this.output = output;
     this.errors = errors;
     this.metrics = new TaskMetrics(task, output);
+    this.keepsInputOrder = task.keys() != null && task.keys().order() == KeyPlan.Order.INPUT;
     if (task.context() != null) { // Spark calls this however the task ends
       TaskCompletionListener release = ended -> lanes.release(false);
       task.context().addTaskCompletionListener(release);
@@ -62,6 +71,7 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
 
   @Override
   public void write(InternalRow row) throws IOException {
+    followInputFile();
     try {
       input.write(row);
     } catch (InterruptedException e) {
@@ -71,11 +81,40 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
 
   /** Writes a row outside a run, so that its error comes from this call. */
   void writeAtOnce(InternalRow row) throws IOException {
+    followInputFile();
     try {
       input.writeAtOnce(row);
     } catch (InterruptedException e) {
       throw interrupted(e);
     }
+  }
+
+  private void followInputFile() throws IOException {
+    if (keepsInputOrder && !isGathered) {
+      follow(FileScans.currentFile());
+    }
+  }
+
+  /** Names the input file of the next row, which a shuffle has hidden. */
+  void nextRowIsFrom(UTF8String path) throws IOException {
+    isGathered = true;
+    if (keepsInputOrder && !path.equals(file)) {
+      follow(path.copy()); // Spark reuses the memory of its rows
+    }
+  }
+
+  @SuppressWarnings(
+      "ReferenceEquality") // asked for each row, and Spark keeps one object for a file
+  private void follow(UTF8String path) throws IOException {
+    if (path != file && !path.equals(file)) {
+      try {
+        input.flush();
+        output.beginRun(/* isOfFile= */ path.numBytes() > 0);
+      } catch (InterruptedException e) {
+        throw interrupted(e);
+      }
+    }
+    file = path;
   }
 
   private void flush() throws IOException {
@@ -93,6 +132,7 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
   /** Says that the next rows are those of another task, by which they are numbered. */
   void beginSource(int partition) throws IOException {
     flush();
+    file = null; // begins another run
     position.beginSource(partition);
     errors.beginSource(partition);
   }
@@ -125,8 +165,10 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
   @Override
   public WriterCommitMessage commit() throws IOException {
     flush();
+    KeyHashes keys;
     try {
       output.commit();
+      keys = output.keyHashes();
       errors.commit(); // last, because a retry of a failed task writes all rows again
     } catch (InterruptedException e) {
       throw interrupted(e);
@@ -150,7 +192,7 @@ public final class SfDataWriter implements DataWriter<InternalRow> {
         totals.tables(),
         totals.destinations(),
         input.fieldsSeen(),
-        output.findings(),
+        keys,
         totals.textColumns(),
         new InputSummary(input.blanks(), input.messages()),
         output.written() == 0 ? 0 : Math.max(1, position.sourceCount()));

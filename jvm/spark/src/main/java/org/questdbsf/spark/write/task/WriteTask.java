@@ -9,6 +9,7 @@ import org.questdbsf.order.Stamp;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.deadletter.executor.RowDeadLetters;
 import org.questdbsf.spark.report.TaskRef;
+import org.questdbsf.spark.write.keys.KeyPlan;
 import org.questdbsf.spark.write.lane.Holding;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.pool.LanePools;
@@ -24,6 +25,7 @@ import org.questdbsf.spark.write.start.SparkRules;
  * @param digests null if the driver has not looked the tables up
  * @param stamp null if the batch's order does not matter
  * @param holding null if the task writes to its tables itself
+ * @param keys null if the task need not hash its rows
  */
 public record WriteTask(
     LaneSettings settings,
@@ -34,7 +36,8 @@ public record WriteTask(
     @Nullable TaskContext context,
     @Nullable TableDigests digests,
     @Nullable Stamp stamp,
-    @Nullable Holding holding) {
+    @Nullable Holding holding,
+    @Nullable KeyPlan keys) {
   /** The epoch of a batch write. */
   public static final long NO_EPOCH = -1;
 
@@ -63,11 +66,16 @@ public record WriteTask(
         ofBatch == null || context == null
             ? ofBatch
             : ofBatch.ofAttempt(context.attemptNumber() + context.stageAttemptNumber());
-    return new WriteTask(settings, schema, ref, taskId, pools, context, digests, stamp, null);
+    return new WriteTask(settings, schema, ref, taskId, pools, context, digests, stamp, null, null);
   }
 
   public WriteTask with(@Nullable Holding forDriver) {
-    return new WriteTask(settings, schema, ref, id, pools, context, digests, stamp, forDriver);
+    return new WriteTask(
+        settings, schema, ref, id, pools, context, digests, stamp, forDriver, keys);
+  }
+
+  public WriteTask comparing(@Nullable KeyPlan plan) {
+    return new WriteTask(settings, schema, ref, id, pools, context, digests, stamp, holding, plan);
   }
 
   /** Whether another attempt may have run for its partition. */

@@ -13,6 +13,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.catalog.OptionPairs;
+import org.questdbsf.spark.write.start.TimeChoice;
 
 /** What the clauses of a CREATE TABLE without rows mean. No server is asked. */
 class TableDefinitionTest {
@@ -113,7 +114,8 @@ class TableDefinitionTest {
     StructType schema = StructType.fromDDL("n INT NOT NULL, d DATE, ts TIMESTAMP");
     PrimaryKey key = new PrimaryKey(List.of(columns.split(",")));
     Map<String, String> given = key.addTo(OptionPairs.parse(properties), schema);
-    return new TableDefinition(CATALOG, "t", key.nullableIn(schema), given, null, null, false)
+    return new TableDefinition(
+            CATALOG, "t", key.nullableIn(schema), given, null, null, TimeChoice.Occasion.DEFINITION)
         .checkNulls()
         .statement("t");
   }
@@ -127,7 +129,9 @@ class TableDefinitionTest {
     StructType schema = StructType.fromDDL(columns);
     Map<String, String> given =
         TableProperties.options(schema, partitioning, OptionPairs.parse(properties));
-    return new TableDefinition(CATALOG, "t", schema, given, null, null, false).statement("t");
+    return new TableDefinition(
+            CATALOG, "t", schema, given, null, null, TimeChoice.Occasion.DEFINITION)
+        .statement("t");
   }
 
   private static void assertTime(String column, String unit, String statement) {

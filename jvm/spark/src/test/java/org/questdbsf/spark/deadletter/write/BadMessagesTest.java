@@ -21,12 +21,12 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.RowReceiver;
-import org.questdbsf.spark.checks.Collisions;
 import org.questdbsf.spark.deadletter.executor.LetterLimit;
 import org.questdbsf.spark.deadletter.executor.RowDeadLetters;
 import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.json.SampleFeed;
 import org.questdbsf.spark.report.TaskRef;
+import org.questdbsf.spark.write.keys.KeyHashes;
 import org.questdbsf.spark.write.lane.Destinations;
 import org.questdbsf.spark.write.plan.LaneSettings;
 import org.questdbsf.spark.write.task.InputSummary;
@@ -127,7 +127,7 @@ class BadMessagesTest {
                 Map.of(),
                 Destinations.NONE,
                 null,
-                Collisions.NONE,
+                KeyHashes.NONE,
                 List.of(),
                 InputSummary.NONE,
                 1)

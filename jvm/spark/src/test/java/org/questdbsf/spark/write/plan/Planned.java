@@ -32,7 +32,7 @@ public final class Planned {
         OnMissingTable.FAIL,
         LaneSettings.Times.ALL,
         List.of(),
-        Route.ofAppend(options, plan, List.of(), /* isTableKnown= */ true),
+        Route.ofAppend(options, List.of(), /* isTableKnown= */ true),
         new RecordedColumns(ZoneOffset.UTC, null),
         null,
         null,

@@ -39,7 +39,9 @@ class TimeChoiceTest {
   void choosesByTheValues(String columns, String time, String unit) {
     Dataset<Row> rows = TestSpark.SESSION.sql("SELECT id, " + columns + " FROM range(0, 3, 1, 1)");
     var catalog = new CatalogOptions(Map.of("addr", "127.0.0.1:" + TestSpark.SERVER.port()));
-    var definition = new TableDefinition(catalog, "t", rows.schema(), Map.of(), rows, null, false);
+    var definition =
+        new TableDefinition(
+            catalog, "t", rows.schema(), Map.of(), rows, null, TimeChoice.Occasion.WRITE);
     String statement = definition.statement("t");
     String clause = "TIMESTAMP(%s) PARTITION BY %s ".formatted(Sql.identifier(time), unit);
     assertTrue(statement.contains(clause), statement);
@@ -72,7 +74,7 @@ class TimeChoiceTest {
       replaced = ExistingTables.require(catalog.server(), table);
     }
     var flat = new FlatSchema(catalog.forNew(table, Map.of()), schema);
-    var choice = new TimeChoice(flat, schema, null, replaced, false);
+    var choice = new TimeChoice(flat, schema, null, replaced, TimeChoice.Occasion.DEFINITION);
     Optional<Warning> warning = choice.warning(choice.options());
     assertEquals(Optional.ofNullable(code), warning.map(Warning::code));
     warning.ifPresent(one -> assertTrue(one.message().contains(advice), one::message));
@@ -84,11 +86,14 @@ class TimeChoiceTest {
     String table = TestSpark.uniqueTable();
     StructType schema = StructType.fromDDL("timestamp STRING");
     TestSpark.SERVER.sql(
-        new TableDefinition(catalog, table, schema, Map.of(), null, null, false).statement(table));
+        new TableDefinition(
+                catalog, table, schema, Map.of(), null, null, TimeChoice.Occasion.DEFINITION)
+            .statement(table));
     TableDescription replaced = ExistingTables.require(catalog.server(), table);
     Map<String, String> confirmed = Map.of("server_timestamp", "on");
     assertTrue(
-        new TableDefinition(catalog, table, schema, confirmed, null, replaced, false)
+        new TableDefinition(
+                catalog, table, schema, confirmed, null, replaced, TimeChoice.Occasion.DEFINITION)
             .agreesWith(replaced));
   }
 }

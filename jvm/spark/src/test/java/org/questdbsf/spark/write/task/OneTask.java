@@ -14,7 +14,6 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.TableSpec.OnMissingTable;
 import org.questdbsf.error.Warning;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.checks.Collisions;
 import org.questdbsf.spark.checks.MistakeWatch;
 import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.deadletter.Origin;
@@ -141,8 +140,7 @@ public final class OneTask {
     MistakeWatch mistakes = MistakeWatch.of(new WriteRun(null, settings, null, null));
     List<Warning> warnings = new ArrayList<>(startWarnings);
     warnings.addAll(FieldWatch.of(options).add(fields));
-    warnings.addAll(
-        mistakes.add(settings, List.of((Collisions) task.findings()), fields, warnings));
+    warnings.addAll(mistakes.add(settings, fields, warnings));
     warnings.addAll(mistakes.addTextColumns(settings, task.textColumns()));
     return warnings;
   }

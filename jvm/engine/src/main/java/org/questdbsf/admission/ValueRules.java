@@ -1,5 +1,6 @@
 package org.questdbsf.admission;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -16,12 +17,13 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * The rules that keep a plain sender from inventing or erasing values, and their errors. The
- * producer applies them to each row, and {@link UncheckedFrames} to the rows of an outage.
+ * The rules that keep a write from inventing or erasing values: which columns of a table need a
+ * value, which would be filled in, and which an upsert could erase. Every way of writing asks this
+ * class when it first sees a table. A plain sender then applies the answers to each row, {@link
+ * UncheckedFrames} to the rows of an outage, and Spark to the columns of a write. The errors here
+ * are those of single rows.
  */
-public final class PlainRules {
-  private static final List<QwpType> WITHOUT_NULL =
-      List.of(QwpType.BOOLEAN, QwpType.BYTE, QwpType.SHORT);
+public final class ValueRules {
 
   private final String name;
   private final TableDescription table;
@@ -35,7 +37,7 @@ public final class PlainRules {
    * @param table null if it does not exist, or SQL is off
    * @param zeros the types whose missing values may become false or 0
    */
-  public PlainRules(String name, TableDescription table, Set<QwpType> zeros, Allowed allowed) {
+  public ValueRules(String name, TableDescription table, Set<QwpType> zeros, Allowed allowed) {
     this.name = name;
     this.table = table;
     this.zeros = zeros;
@@ -64,14 +66,20 @@ public final class PlainRules {
   /** The type of one of the table's columns, if every row must give it a value; otherwise null. */
   public QwpType needingValue(String column) {
     String type = table.columns().get(column);
-    return WITHOUT_NULL.stream()
+    return OmittedColumns.ZERO_FILLED.stream()
         .filter(one -> one.name().equals(type) && needsValue(one))
         .findAny()
         .orElse(null);
   }
 
-  private boolean needsValue(QwpType type) {
-    return WITHOUT_NULL.contains(type) && !zeros.contains(type);
+  /** Whether a missing value of this type would become a false or 0 that is not allowed. */
+  public boolean needsValue(QwpType type) {
+    return OmittedColumns.ZERO_FILLED.contains(type) && !zeros.contains(type);
+  }
+
+  /** Those of some omitted columns in which new rows would get such a value. */
+  public OmittedColumns zeroFilled(OmittedColumns omitted) {
+    return omitted.only(column -> needingValue(column) != null);
   }
 
   /** Whether the server would add a column that invents a value for every stored row. */
@@ -79,13 +87,21 @@ public final class PlainRules {
     return needsValue(type) && !types.containsKey(Names.fold(column));
   }
 
-  /** With row IDs or Kafka's keys, only a retry replaces a row. */
+  /** Whether an upsert must keep the stored values of the columns that it omits. */
   public boolean protectsStoredValues() {
     return !allowed.lifts(ErrorCode.COLUMNS_OMITTED)
         && table != null
-        && !table.dedupKeys().isEmpty()
-        && !KafkaKeys.areAmong(table.dedupKeys())
-        && !hasRowIds();
+        && areOfUser(table.dedupKeys());
+  }
+
+  /**
+   * Whether a row with these deduplication keys can be a new version of another. With row IDs or
+   * Kafka's keys, only a retry replaces a row.
+   */
+  public static boolean areOfUser(Collection<String> keys) {
+    return !keys.isEmpty()
+        && !KafkaKeys.areAmong(keys)
+        && keys.stream().noneMatch(TableSpec.ROW_ID::equalsIgnoreCase);
   }
 
   /** Whether each row needs a value in {@code sf_row_id}. */
