@@ -3,6 +3,7 @@
 import json
 import os
 import shlex
+import struct
 
 import pytest
 
@@ -148,6 +149,64 @@ def test_copied_frames_are_replayed_in_the_order_of_their_refusal(
     server.await_applied(table)
     assert [one.sent for one in dead_letters.replay(tmp_path, server.addr)] == [1, 1, 1]
     server.assert_rows(table, "n", [[303]])
+
+
+def test_the_rows_of_a_frame_that_would_replace_stored_rows_get_a_file_of_their_own(
+    server, table, tmp_path, capsys
+):
+    """``ReplacementsTest`` has the rule. The table cannot hold n until the replay, and 2**40 never."""
+    pytest.importorskip("jpype")
+    create(server, table, "k SYMBOL, n BYTE", "DEDUP UPSERT KEYS(ts, k)")
+    offline = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
+    slot = f"target_id=one;sf_min_free_bytes=0;record_types=off;sf_dir={tmp_path};"
+    with Sender(offline + slot) as sender:
+        for rows in (
+            {"a": 301},
+            {"b": 302, "new": 303, "c": 304, "d": 305},
+            {"e": 306, "f": 2**40},
+        ):
+            for k, n in rows.items():
+                sender.row(table, symbols={"k": k}, columns={"n": n}, at=Micros(START))
+            sender.flush()
+    with Sender(f"ws::addr={server.addr};on_schema_error=drop;{slot}") as sender:
+        assert sender.drain(timeout=30)
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN n TYPE INT")
+    stored = {"a": 1, "b": 2, "c": 304, "d": 4, "e": 5}
+    values = ", ".join(f"('{k}', {n}, {START})" for k, n in stored.items())
+    server.sql(f"INSERT INTO {table} VALUES {values}")
+
+    def assert_stored(changes):
+        server.await_applied(table)
+        assert dict(server.sql(f"SELECT k, n FROM {table}")) == stored | changes
+
+    outcomes = dead_letters.replay(tmp_path, server.addr)
+    assert [(one.sent, len(one.left)) for one in outcomes] == [(0, 1), (2, 1), (0, 2)]
+    assert "2 rows that differ" in outcomes[1].left[0] and "k=b" in outcomes[1].left[0]
+    assert_stored({"new": 303})
+    letters = {
+        "".join(one["row"]["k"] for one in dead_letters.show(letter)): letter
+        for letter in dead_letters.find(tmp_path)
+    }
+    assert sorted(letters) == ["a", "bd", "e", "f"]
+    assert all("(record_types=off)" in letter.reason for letter in letters.values())
+
+    letters["e"].file.unlink()
+    assert cli.main(["dlq", "replay", str(tmp_path), "--to", server.addr, "--replace"]) == 1
+    assert capsys.readouterr().out.count("not sent") == 1
+    assert_stored({"new": 303, "a": 301, "b": 302, "d": 305})
+
+
+def test_a_frame_that_cannot_be_compared_stays(server, tmp_path):
+    """Only other clients send a frame without a dictionary section."""
+    server.sql(
+        "CREATE TABLE t (n LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts)"
+    )
+    body = b"\x01t\x01\x02\x01n\x05\x00\x0a" + struct.pack("<BqBq", 0, 7, 0, START)
+    (tmp_path / "a.qwp").write_bytes(struct.pack("<4sBBHI", b"QWP1", 1, 0, 1, len(body)) + body)
+    (outcome,) = dead_letters.replay(tmp_path, server.addr)
+    assert "cannot be compared" in outcome.left[0]
+    assert [one.sent for one in dead_letters.replay(tmp_path, server.addr, replace=True)] == [1]
+    server.assert_rows("t", "n", [[7]])
 
 
 def test_a_columns_unit_is_applied_or_its_letter_stays(server, tmp_path):

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from pyspark.sql.functions import lit
 
-from integration.proofs.mistakes import partitioning, plain_sender
+from integration.proofs.mistakes import partitioning, plain_sender, replays
 from questdb_sf.spark import execute
 from tests.harness.database import QuestDb
 
@@ -301,6 +301,7 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "a backfill without row IDs": _backfill_without_ids,
     "derived rows in a selective overwrite": _derived_overwrite,
     **plain_sender.ALL,
+    **replays.ALL,
 }
 
 

@@ -49,7 +49,8 @@ def replay_letters():
         for record in records:
             record["row"]["n"] %= {too_large}
         file.write_text("".join(json.dumps(record) + "\\n" for record in records))
-    left = [line for file in dead_letters.replay(home / "letters", addr) for line in file.left]
+    outcomes = dead_letters.replay(home / "letters", addr, replace=True)
+    left = [line for file in outcomes for line in file.left]
     assert not left, left
 """
 

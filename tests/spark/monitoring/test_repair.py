@@ -35,10 +35,10 @@ def whole(sites: Sites, columns: str = "*") -> set[tuple[Any, ...]]:
     return set(map(tuple, sites.server.sql(f"SELECT {columns} FROM t")))
 
 
-def replay(sites: Sites, corrected: int) -> None:
+def replay(sites: Sites, corrected: int, replace: bool = False) -> None:
     for file in (sites.work / "dlq").glob("*.jsonl"):
         file.write_text(file.read_text().replace(str(BAD), str(corrected)))
-    dead_letters.replay(sites.work / "dlq", sites.server.addr)
+    dead_letters.replay(sites.work / "dlq", sites.server.addr, replace=replace)
 
 
 def test_rows_keep_their_files_and_folders_and_survivors_their_random_values(sites: Sites) -> None:
@@ -145,7 +145,7 @@ def test_columns_that_cannot_be_recomputed_are_named_and_never_decide_what_is_lo
 def test_an_older_row_with_its_keys_does_not_replace_a_replayed_letter(sites: Sites) -> None:
     sites.add("oslo", (1, 1, 10), (1, 1, BAD), (2, 2, 20))
     sites.run()
-    replay(sites, 11)
+    replay(sites, 11, replace=True)
     before = whole(sites)
     sites.keep("id = 1")
     with pytest.raises(QuestDBSfError, match="replayed dead letter"):
@@ -155,5 +155,5 @@ def test_an_older_row_with_its_keys_does_not_replace_a_replayed_letter(sites: Si
         file.rename(file.with_suffix(""))
     sites.repair(0)
     (sites.work / "dlq/.sent").unlink()
-    replay(sites, 11)
+    replay(sites, 11, replace=True)
     assert whole(sites) == before

@@ -90,12 +90,12 @@ class RowReplay(_Program):
 class FrameReplay(_Program):
     """Sends frames through ``FramesCommand``, which describes the report.
 
-    :param units: the replay's options about units, with the ``columns`` that they may name
+    :param flags: ``replace``, and the replay's options about units, with the ``columns`` that they may name
     """
 
-    def __init__(self, server: str, units: Mapping[str, Any]) -> None:
+    def __init__(self, server: str, flags: Mapping[str, Any]) -> None:
         super().__init__("FramesCommand", server)
-        self._units = units
+        self._flags = flags
         self._error: str | None = None
 
     def send(
@@ -107,7 +107,7 @@ class FrameReplay(_Program):
         :param version: the ``version_column`` of a single frame
         """
         if self._error is None:
-            options = {**self._units, "version_column": version}
+            options = {**self._flags, "version_column": version}
             head = (sorted(tables), [name for name in tables if tables[name]], options)
             lines = [*(json.dumps(part).encode() for part in head), *map(base64.b64encode, frames)]
             report: dict[str, Any] | None = self._ask(lines)

@@ -367,6 +367,11 @@ def _add_dlq(dlq: _Topics) -> None:
         default=[],
         help="override a write option for the records in .jsonl files, for example json_nulls=n/a; can be repeated",
     )
+    replay.add_argument(
+        "--replace",
+        action="store_true",
+        help="let records replace different stored rows with the same deduplication keys, even newer ones",
+    )
 
 
 def _add_timestamp_unit(command: argparse.ArgumentParser) -> None:

@@ -86,7 +86,8 @@ def replay_letters(options: argparse.Namespace) -> int:
             "--option has one key twice; give it once, as in --option json_nulls=ground,n/a",
         )
     names = ("table", "timestamp", "table_column", "timestamp_unit", "time_precision")
-    flags = _options.added({name: getattr(options, name) for name in names}, corrected)
+    given = _options.added({name: getattr(options, name) for name in names}, corrected)
+    flags = {**given, "replace": options.replace}
     # Nothing is printed before the end, so that a closed pipe cannot stop the replay.
     with (
         closing(Spool()) as files,

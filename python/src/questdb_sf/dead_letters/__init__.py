@@ -11,9 +11,9 @@ for others the error names the command that fetches the files.
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import os
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import replace
 from typing import Any, Literal
 
 from questdb_sf._text import times
@@ -79,6 +79,7 @@ def replay(
     timestamp_unit: str | None = None,
     time_precision: Literal["exact", "truncate"] = "exact",
     options: Mapping[str, str | Collection[str]] | None = None,
+    replace: bool = False,
 ) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
@@ -100,6 +101,8 @@ def replay(
     :param time_precision: ``truncate`` cuts the digits of a time in a ``.jsonl`` file that its column cannot hold
     :param options: corrected options of the sink for the rows in ``.jsonl`` files, such as
         ``{"json_nulls": "ground"}``. They add to those of the write
+    :param replace: whether a record replaces a different stored row with the same deduplication keys. By default it
+        stays in the queue, because the stored row may be newer
     :raises ~questdb_sf.errors.ConfigError: if a replay does not take one of the options
     :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
@@ -112,6 +115,7 @@ def replay(
         "timestamp_unit": timestamp_unit,
         "time_precision": time_precision,
     }
-    outcomes = _replay.outcomes(directory, server, _options.added(flags, options or {}))
+    given = _options.added(flags, options or {})
+    outcomes = _replay.outcomes(directory, server, {**given, "replace": replace})
     with contextlib.closing(outcomes):
-        return [replace(counts, left=list(left)) for counts, left in outcomes]
+        return [dataclasses.replace(counts, left=list(left)) for counts, left in outcomes]

@@ -36,6 +36,7 @@ _LACKS_SYMBOLS = (
 )
 _WITHOUT_RECORD = re.compile(r", policy \w+: (\(record_types=off\) )?")
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
+_FLAGS = ("timestamp_unit", "timestamp_units", "columns", "replace")
 
 
 @dataclass
@@ -78,9 +79,9 @@ def replay_frames(
     """Sends the frames in their order, run by run."""
     root = letters.root
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    units = {key: flags.get(key) for key in ("timestamp_unit", "timestamp_units", "columns")}
+    taken = {key: flags.get(key) for key in _FLAGS}
     with contextlib.ExitStack() as stack:
-        engine = stack.enter_context(FrameReplay(target.replace("::", f"::{drops}", 1), units))
+        engine = stack.enter_context(FrameReplay(target.replace("::", f"::{drops}", 1), taken))
         sent = None
         # Beside the slots, a new frame may get the name of one that was sent.
         if root.name != _place.REJECTED:
@@ -116,7 +117,7 @@ def _send_run(
     refused: list[list[_Part]] = [[] for _ in run.letters]
     for part in report["refused"]:
         reason = part["reason"].strip().partition(REFUSED_AT)[0]
-        refused[part["fsn"]].append(_Part(base64.b64decode(part["frame"]), reason))
+        refused[part["fsn"]].append(_Part(base64.b64decode(part["frame"]), reason, part["held"]))
     outcomes = []
     for fsn, letter in enumerate(run.letters):
         if fsn > report["acked_fsn"]:
@@ -135,13 +136,18 @@ class _Part(NamedTuple):
 
     frame: bytes
     reason: str
+    is_held: bool
+    """Whether they were not sent, because they may replace different stored rows."""
 
 
 def _keep_refused(letter: DeadLetter, refused: list[_Part]) -> Replay:
     """Replaces a frame with the parts of it that were refused again."""
     left = sum(frames.count_rows(part.frame) for part in refused)
     sent = max(0, letter.rows - left)
-    if sent or not refused:
+    # The user may delete the held rows, so they need a file of their own.
+    if sent or not refused or (len(refused) > 1 and refused[0].is_held):
+        # Held rows keep their first reason, which also records record_types=off.
+        reasons = [explained(letter).reason if part.is_held else part.reason for part in refused]
         first = ""
         if refused:
             first = f"{REFUSED_AT}{refused_at(letter.file, letter.at):%Y-%m-%dT%H:%M:%S.%fZ}"
@@ -150,9 +156,9 @@ def _keep_refused(letter: DeadLetter, refused: list[_Part]) -> Replay:
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")
-            _files.replace(name.with_suffix(".txt"), [(part.reason + first).encode()])
+            _files.replace(name.with_suffix(".txt"), [(reasons[n] + first).encode()])
             _files.replace(name, [part.frame])
         _files.set_aside(letter.file, REPLAYED, [refused[0].frame] if refused else None)
         if refused:
-            _files.replace(letter.file.with_suffix(".txt"), [(refused[0].reason + first).encode()])
+            _files.replace(letter.file.with_suffix(".txt"), [(reasons[0] + first).encode()])
     return Replay(str(letter.file), sent, [part.reason for part in refused])

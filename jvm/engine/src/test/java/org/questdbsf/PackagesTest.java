@@ -68,7 +68,7 @@ class PackagesTest {
       orphan         admission config convert deliver error net net.sql order qwp qwp.frame reject runtime slot.dir slot.files slot.io slot.log slot.recovery status target
       sender         admission config convert deliver error metadata net.sql order orphan qwp qwp.encode qwp.frame reject replay runtime status target
       arrow          admission convert error qwp qwp.encode runtime sender status
-      deadletter     admission config convert deliver error message metadata net net.sql qwp qwp.encode qwp.frame reject runtime sender status
+      deadletter     admission check config convert deliver error message metadata net net.sql qwp qwp.encode qwp.frame reject runtime sender status
       command        admission check config convert deadletter deliver error net net.sql order orphan qwp.frame reject runtime slot.dir slot.io slot.log slot.recovery status target
       """;
 

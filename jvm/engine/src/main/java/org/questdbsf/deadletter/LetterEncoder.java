@@ -56,6 +56,10 @@ final class LetterEncoder {
     return facts.name();
   }
 
+  boolean hasKeys() {
+    return !facts.dedupKeys().isEmpty();
+  }
+
   /** Whether a letter gets a designated timestamp. A frame has one for all rows or for none. */
   boolean hasTime(Letter letter) {
     return HiddenTime.isConstantIn(facts) || bringsTime(letter);

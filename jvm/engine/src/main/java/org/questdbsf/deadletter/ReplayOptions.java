@@ -74,6 +74,11 @@ public final class ReplayOptions {
         .orElse(name);
   }
 
+  /** Whether records may replace different stored rows; see {@link Replacements}. */
+  public boolean replaces() {
+    return flags.get("replace") instanceof Boolean replaces && replaces;
+  }
+
   /** The checks for names that no letter has. */
   public UnknownNames unknownNames() {
     return unknownNames;

@@ -1,6 +1,7 @@
 package org.questdbsf.deadletter;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -24,8 +25,11 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
 import org.questdbsf.sender.Sender;
 
@@ -40,12 +44,13 @@ public final class RowReplay implements AutoCloseable {
       Set.of(Category.SCHEMA_MISMATCH, Category.PARSE_ERROR);
 
   /** Letters that can share a frame. */
-  private record Group(String table, boolean hasTime, String version) {}
+  private record Group(String table, boolean hasTime, String version, boolean isCompared) {}
 
   private final SenderConfig config;
   private final SqlOverHttp sql;
   private final Map<String, LetterEncoder> tables = new HashMap<>();
   private final Map<String, SfException> unusable = new HashMap<>();
+  private final OwnRows own = new OwnRows();
   private Sender sender;
   private TableCheck admission;
   private String outage; // once set, nothing more is sent
@@ -68,21 +73,34 @@ public final class RowReplay implements AutoCloseable {
   public String[] send(List<String> lines) throws InterruptedException {
     reasons = new String[lines.size()];
     outdated = 0;
+    int[] rowsOfLines = new int[lines.size()];
     Map<Group, List<Letter>> groups = new LinkedHashMap<>();
     for (int i = 0; i < lines.size(); i++) {
       try {
         List<Letter> rows = Letter.parse(i, lines.get(i), !config.recordTypes());
+        rowsOfLines[i] = rows.size();
         for (Letter letter : rows.size() > 1 && !allFit(rows) ? List.<Letter>of() : rows) {
           LetterEncoder table = table(letter.table());
-          Group group = new Group(table.name(), table.hasTime(letter), letter.version());
+          boolean isCompared =
+              table.hasKeys() && letter.version() == null && !letter.options().replaces();
+          Group group =
+              new Group(table.name(), table.hasTime(letter), letter.version(), isCompared);
           groups.computeIfAbsent(group, key -> new ArrayList<>()).add(letter);
         }
       } catch (SfException e) {
         reasons[i] = e.detail();
       }
     }
+    Replacements replacements = new Replacements(config.connectSettings(), own);
     for (var group : groups.entrySet()) {
-      send(group.getKey().table(), group.getValue());
+      if (group.getKey().isCompared()) {
+        compare(group.getKey().table(), group.getValue(), replacements, rowsOfLines);
+      }
+    }
+    for (var group : groups.entrySet()) {
+      send(
+          group.getKey().table(),
+          group.getValue().stream().filter(letter -> reasons[letter.index()] == null).toList());
     }
     return reasons;
   }
@@ -103,6 +121,40 @@ public final class RowReplay implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  /** Gives a reason to each line with a row that would replace a different stored row. */
+  private void compare(
+      String name, List<Letter> letters, Replacements replacements, int[] rowsOfLines)
+      throws InterruptedException {
+    if (outage != null) {
+      return;
+    }
+    List<Letter> fitting = letters;
+    try {
+      TableBlock block = open().newBlock(name);
+      fitting = addAll(letters, table(name), block);
+      MessageEncoder encoder = new MessageEncoder();
+      for (int from = 0; from < block.rows(); from += QwpLimits.MAX_FRAME_ROWS) {
+        int to = Math.min(block.rows(), from + QwpLimits.MAX_FRAME_ROWS);
+        encoder.encode(block, from, to, block.dictionary(), 0, 0);
+        var frame = StoredFrame.selfContained(Arrays.copyOf(encoder.array(), encoder.length()));
+        for (var conflict : replacements.in(frame, specOf(name)).entrySet()) {
+          int line = fitting.get(from + conflict.getKey()).index();
+          reasons[line] =
+              rowsOfLines[line] > 1
+                  ? conflict.getValue().reasonOfMessage()
+                  : conflict.getValue().reason();
+        }
+      }
+    } catch (SfException e) {
+      refuse(fitting, e.detail());
+    }
+  }
+
+  /** The encoder has applied the recorded types to each letter that asks for them. */
+  private static TableSpec specOf(String table) {
+    return TableSpec.builder(table).build().ignoringRecord(true);
   }
 
   private LetterEncoder table(String name) throws InterruptedException {
@@ -170,16 +222,12 @@ public final class RowReplay implements AutoCloseable {
       refuse(letters, outage);
       return;
     }
-    List<Letter> fitting = new ArrayList<>();
+    List<Letter> fitting;
     TableBlock block;
     try {
       LetterEncoder table = table(name);
       block = open().newBlock(name);
-      for (Letter letter : letters) {
-        if (add(letter, table, block)) {
-          fitting.add(letter);
-        }
-      }
+      fitting = addAll(letters, table, block);
       if (!table.keeps(block)) {
         send(name, fitting);
         return;
@@ -211,7 +259,7 @@ public final class RowReplay implements AutoCloseable {
           block.column(staging.numberColumn(), QwpType.LONG).putLong(block.rows());
           block.endRow();
         }
-        admission.require(TableSpec.builder(staging.table()).build().ignoringRecord(true));
+        admission.require(specOf(staging.table()));
         if (!sender.awaitAcked(sender.publish(block), TIMEOUT_MILLIS)) {
           outage = Escaping.message("no answer from the server: " + sender.state().cause());
           refuse(letters, outage);
@@ -237,6 +285,18 @@ public final class RowReplay implements AutoCloseable {
       }
     }
     return sender;
+  }
+
+  /** Returns the letters that fit. */
+  private List<Letter> addAll(List<Letter> letters, LetterEncoder table, TableBlock block)
+      throws InterruptedException {
+    List<Letter> fitting = new ArrayList<>();
+    for (Letter letter : letters) {
+      if (add(letter, table, block)) {
+        fitting.add(letter);
+      }
+    }
+    return fitting;
   }
 
   private boolean add(Letter letter, LetterEncoder table, TableBlock block)
@@ -266,8 +326,7 @@ public final class RowReplay implements AutoCloseable {
   }
 
   private void publish(TableBlock block, List<Letter> letters) throws InterruptedException {
-    // The encoder has applied the record to each letter that asks for it.
-    admission.require(TableSpec.builder(block.table()).build().ignoringRecord(true));
+    admission.require(specOf(block.table()));
     try {
       if (!sender.awaitAcked(sender.publish(block), TIMEOUT_MILLIS)) {
         outage = Escaping.message("no answer from the server: " + sender.state().cause());

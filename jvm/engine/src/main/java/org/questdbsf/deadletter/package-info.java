@@ -10,7 +10,10 @@
  * matches their fields with a table's columns and keys; {@link org.questdbsf.deadletter.JsonValues}
  * gives each value to {@link org.questdbsf.convert.ColumnConverter}.
  *
- * <p>Rows with a version go through a {@link org.questdbsf.deadletter.ReplayStaging}.
+ * <p>Rows with a version go through a {@link org.questdbsf.deadletter.ReplayStaging}. For other
+ * rows and frames, {@link org.questdbsf.deadletter.Replacements} finds those that would replace a
+ * different stored row. It fetches rows from a {@code KeyedTable}, compares them by {@code
+ * ComparedColumn}, and exempts the replay's {@link org.questdbsf.deadletter.OwnRows}.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list).
  */

@@ -164,8 +164,9 @@ class ConstantTimeTest {
         line.replace("\"v\":2", "\"v\":3,\"_constant_timestamp\":\"2026-01-05T00:00:00Z\"");
     try (RowReplay replay = new RowReplay("ws::addr=" + ADDR + ";")) {
       String[] reasons = replay.send(List.of(line, withTime));
-      assertNull(reasons[0]);
+      Errors.says(reasons[0], "with id=1, which differs in column 'v'");
       Errors.says(reasons[1], "timestamp=none");
+      assertNull(replay.send(List.of(line.replaceFirst("\\{", "{\"replace\":true,")))[0]);
     }
     assertRows("[[1,2]]");
   }
