@@ -9,7 +9,7 @@ from questdb_sf import Sender
 addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
 weather = pd.DataFrame(
     {"city": pd.Categorical(["Lyon", "Nice"] * 12), "degrees": [n / 2 for n in range(24)]},
-    index=pd.date_range("2026-01-01", periods=24, freq="h", name="measured"),
+    index=pd.date_range("2026-01-01", periods=24, freq="h", tz="UTC", name="measured"),
 )
 
 with Sender.from_conf(f"ws::addr={addr};") as sender:

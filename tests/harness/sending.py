@@ -34,7 +34,7 @@ def open_sender(server: ServerProcess, store: Path | None = None, **keys: Any) -
 
 def times(rows: int) -> Any:
     """Returns ``rows`` designated timestamps, one microsecond apart."""
-    return pa.array(np.arange(rows) + START, pa.timestamp("us"))
+    return pa.array(np.arange(rows) + START, pa.timestamp("us", "UTC"))
 
 
 def write(server: ServerProcess, name: str, columns: dict[str, Any], **options: Any) -> None:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
-from datetime import date, datetime, timezone
+from datetime import date, datetime
 from pathlib import Path
 from typing import Any
 from uuid import UUID
@@ -14,8 +13,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from questdb_sf import ConfigError, DataError, Micros, QuestDBSfError, Sender, TableError
-from questdb_sf.sender import _packer
+from questdb_sf import DataError, Micros, QuestDBSfError, Sender, TableError
 from tests.harness.ports import free_port
 from tests.harness.relay import Relay
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
@@ -223,42 +221,30 @@ def test_zero_for_null_covers_a_column_of_only_nulls(server: ServerProcess, tabl
     server.assert_rows(table, "n", [[0]])
 
 
-@pytest.fixture
-def new_york(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    with monkeypatch.context() as patch:
-        patch.setenv("TZ", "America/New_York")
-        time.tzset()
-        yield
-    time.tzset()
-
-
-@pytest.mark.usefixtures("new_york")
-def test_outside_utc_a_datetime_needs_a_zone(server: ServerProcess, table: str) -> None:
-    naive = datetime(2026, 1, 5, 9, 30)
-    aware = naive.replace(tzinfo=timezone.utc)
-    with Sender(addr=server.addr) as sender:
-        for rows in (1, _packer.ROWS_PER_TEMPLATE):  # cell by cell, and then by a template
-            for _ in range(rows):
-                sender.row(table, columns={"t": aware, "u": None}, at=aware)
-            for at, t, u in ((naive, aware, None), (aware, naive, None), (aware, aware, naive)):
-                with pytest.raises(ConfigError, match="astimezone"):
-                    sender.row(table, columns={"t": t, "u": u}, at=at)
-        sender.row(table, columns={"t": aware}, at=pd.Timestamp(naive))
-    with Sender(addr=server.addr, ntz_zone="UTC") as sender:
-        sender.row(table, columns={"t": naive}, at=naive)
-    server.assert_count(table, _packer.ROWS_PER_TEMPLATE + 3)
-    assert server.sql(f"SELECT count() FROM {table} WHERE t != timestamp") == [[0]]
-    with pytest.raises(ConfigError, match="only UTC"):
-        Sender(addr=server.addr, ntz_zone="Europe/Berlin")
-
-
 def test_a_small_timestamp_needs_its_unit(server: ServerProcess, table: str) -> None:
     rows = pa.table({"ts": [START, 86_400], "v": [1, 2]})
     with open_sender(server) as sender:
         with pytest.raises(QuestDBSfError, match=r"row 1.*86400 would be 1970.*timestamp_unit"):
             sender.write(rows, table=table, timestamp="ts")
         sender.write(rows, table=table, timestamp="ts", timestamp_unit="us")
+        with pytest.raises(DataError, match="would be 1972"):
+            sender.write(pa.table({"ts": [7 * 10**13]}), table=table, timestamp="ts")
     server.assert_count(table, 2)
+
+
+def test_a_small_number_in_an_ordinary_column_needs_its_unit(
+    server: ServerProcess, table: str
+) -> None:
+    create(server, table, "born TIMESTAMP")
+    rows = pa.table({"ts": times(1), "born": [-157_766_400]})
+    with open_sender(server) as sender:
+        with pytest.raises(DataError, match=r"'born'.*would be 1969"):
+            sender.row(table, columns={"born": -157_766_400}, at=Micros(START))
+        for types in ({}, {"born": "TIMESTAMP"}):
+            with pytest.raises(DataError, match=r"'born'.*would be 1969"):
+                sender.write(rows, table=table, timestamp="ts", types=types)
+        sender.write(rows, table=table, timestamp="ts", timestamp_unit={"born": "s"})
+    server.assert_rows(table, "born", [["1965-01-01T00:00:00.000000Z"]])
 
 
 @pytest.mark.parametrize("way", ["row", "write", "create_table", "added"])

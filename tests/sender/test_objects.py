@@ -66,7 +66,10 @@ def test_ticks_stay_apart_in_a_column_a_level_and_categories(
     ids=str,
 )
 def test_what_arrow_converts_exactly_keeps_its_type(values: list[Any]) -> None:
-    assert as_table(frame(values), "t")["x"] == pa.Table.from_pandas(frame(values))["x"]
+    assert (
+        as_table(frame(values), "t", naive_is_utc=True)["x"]
+        == pa.Table.from_pandas(frame(values))["x"]
+    )
 
 
 @pytest.mark.parametrize(
@@ -88,4 +91,4 @@ def test_what_arrow_converts_exactly_keeps_its_type(values: list[Any]) -> None:
 )
 def test_a_refusal_names_the_column_and_the_row(values: list[Any], code: str) -> None:
     with pytest.raises(DataError, match=f"{code}: table 't', column 'x', row 1: "):
-        as_table(frame(values), "t")
+        as_table(frame(values), "t", naive_is_utc=True)

@@ -98,7 +98,7 @@ class Append:
             self.outcome.set_result(None)
 
     def _send(self) -> None:
-        with Sender(f"ws::addr={self._addr};") as self._sender:
+        with Sender(f"ws::addr={self._addr};ntz_zone=UTC;") as self._sender:
             self._sender.write(self._rows.parquet, table=self._table, timestamp="ts")
             assert self._sender.drain(PATIENCE_SECONDS), "the rows were not acknowledged"
 

@@ -25,7 +25,7 @@ ARROW = pa.schema(
         "v": pa.int32(),
         "s": pa.string(),
         "w": pa.string(),
-        "ts": pa.timestamp("us"),
+        "ts": pa.timestamp("us", "UTC"),
     }
 )
 LANES = 3

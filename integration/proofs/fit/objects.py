@@ -145,7 +145,7 @@ def run(server: QuestDb, cases: Sequence[Case], findings: Findings) -> None:
         columns = {f"c{n}": case for n, case in enumerate(cases[start : start + _CASES_PER_TABLE])}
         server.sql(f"CREATE TABLE {table} (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
         refusals = {}
-        with Sender(addr=server.addr, nulls_boolean="zero") as sender:
+        with Sender(addr=server.addr, nulls_boolean="zero", ntz_zone="UTC") as sender:
             for n, (name, (way, *pair)) in enumerate(columns.items()):
                 data = WAYS[way](
                     name, [one.given for one in pair], [_START + 2 * n, _START + 2 * n + 1]

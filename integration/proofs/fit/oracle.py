@@ -246,6 +246,7 @@ def _time(value: Any, column: str, unit: int) -> int:
         # Today's time in seconds, milliseconds and microseconds.
         for coarser, low in ((10**9, 10**8), (10**6, 10**11), (10**3, 10**14)):
             _require(coarser <= unit or not low <= value < 100 * low)
+        _require(value == 0 or not -365 * _DAY <= value * unit < 365 * _DAY)
         _require(value * unit < _YEAR_10000)
         value = Instant(value * unit)
     at = time_in_text(value) if isinstance(value, str) else value

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import re
-import time
 import uuid
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any
 
@@ -14,6 +12,7 @@ import pandas as pd
 import pytest
 
 from questdb_sf import QuestDBSfError, Sender
+from tests.harness.zones import process_zone
 
 if TYPE_CHECKING:
     from integration.proofs.mistakes.stories import Scene
@@ -130,18 +129,7 @@ def _numbers_for_text(scene: Scene) -> str:
     return message
 
 
-@contextmanager
-def _outside_utc() -> Iterator[None]:
-    try:
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setenv("TZ", "America/New_York")
-            time.tzset()
-            yield
-    finally:
-        time.tzset()
-
-
-@_outside_utc()
+@process_zone("America/New_York")
 def _local_time(scene: Scene) -> str:
     _table(scene, "id LONG, v LONG", KEYED)
     local = NOON.astimezone().replace(tzinfo=None)
@@ -153,6 +141,22 @@ def _local_time(scene: Scene) -> str:
     return message
 
 
+@process_zone("America/New_York")
+def _local_column(scene: Scene) -> str:
+    _table(scene, "id LONG, v LONG", KEYED)
+
+    def job(times: Any, key: int) -> Job:
+        rows = pd.DataFrame({"ts": times, "id": key, "v": 1})
+        return lambda sender: sender.write(rows, table=scene.table, timestamp="ts")
+
+    local = pd.Series([NOON.astimezone().replace(tzinfo=None)])
+    message = _rejection(scene, job(local, 1), "CONFIG_MISSING")
+    assert "['ts'].dt.tz_localize(ZONE)" in message, message
+    _twice(scene, job(local.dt.tz_localize("America/New_York"), 1), "", [AT, 1, 1])
+    _twice(scene, job([NOON.replace(tzinfo=None)], 2), _setting(message), [AT, 1, 1], [AT, 2, 1])
+    return message
+
+
 def _date_as_number(scene: Scene) -> str:
     _table(scene, "id LONG, v LONG", KEYED)
     rows = pd.DataFrame({"ts": [20260105], "id": 1, "v": 1})
@@ -161,7 +165,7 @@ def _date_as_number(scene: Scene) -> str:
         return lambda sender: sender.write(frame, table=scene.table, timestamp="ts")
 
     message = _rejection(scene, job(rows), "VALUE_INVALID")
-    converted = rows.assign(ts=pd.to_datetime(rows.ts, format="%Y%m%d"))
+    converted = rows.assign(ts=pd.to_datetime(rows.ts, format="%Y%m%d", utc=True))
     _twice(scene, job(converted), "", ["2026-01-05T00:00:00.000000Z", 1, 1])
     return message
 
@@ -175,5 +179,8 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "Sender with numbers for text": _numbers_for_text,
     "Sender with a date as a number": _date_as_number,
 }
-ALONE: dict[str, Callable[[Scene], str]] = {"Sender with a local time": _local_time}
-"""It changes the time zone of the process."""
+ALONE: dict[str, Callable[[Scene], str]] = {
+    "Sender with a local time": _local_time,
+    "Sender with a column of local times": _local_column,
+}
+"""They change the time zone of the process."""

@@ -107,26 +107,58 @@ def _nanoseconds(scene: Scene) -> str:
     return first + second
 
 
-def _date_as_digits(scene: Scene) -> str:
+def _dates_for_a_date_column(scene: Scene) -> str:
     _create(scene)
-    rows = _session(scene).sql("SELECT 20260105 ts, 1L v")
+    scene.sql("ALTER TABLE {} ADD COLUMN due DATE")
+    spark = _session(scene)
+    rows = spark.sql(f"SELECT TIMESTAMP '2026-01-01' ts, 1L v, {_DAY} due")
     message = error_of(lambda: scene.save(rows, "append"))
-    parsed = re.findall(r"parse it with (.*?'\))", message)[0].replace("...", "ts")
+    advised = _options(_TYPE, message)
     for _ in range(2):
-        scene.save(rows.selectExpr(f"{parsed} ts", "v"), "append")
-    _assert_rows(scene, "2026-01-05 05:00 1")
+        scene.save(rows, "append", **advised)
+    read = spark.read.load(scene.table, "questdb-sf", addr=scene.server.addr, **advised)
+    assert read.where(f"due = {_DAY}").count() == 1, read.collect()
     return message
 
 
-def _date_in_a_message(scene: Scene) -> str:
+def _date_as_digits(digits: int, stored: str) -> Callable[[Scene], str]:
+    def story(scene: Scene) -> str:
+        _create(scene)
+        rows = _session(scene).sql(f"SELECT {digits} ts, 1L v")
+        message = error_of(lambda: scene.save(rows, "append"))
+        parsed = re.findall(r"parse it with (.*?'\))", message)[0].replace("...", "ts")
+        for _ in range(2):
+            scene.save(rows.selectExpr(f"{parsed} ts", "v"), "append")
+        _assert_rows(scene, f"2026-01-05 {stored} 1")
+        return message
+
+    return story
+
+
+def _date_in_a_message(digits: int, stored: str) -> Callable[[Scene], str]:
+    def story(scene: Scene) -> str:
+        _create(scene)
+        feed = _session(scene).sql(f"""SELECT '{{"ts": {digits}, "v": 1}}' value""")
+        options = {"json_column": "value", "json_schema": "ts TIMESTAMP, v LONG"}
+        message = error_of(lambda: scene.save(feed, "append", **options))
+        form = re.findall(r"such as '(\w+)'", message)[0]
+        for _ in range(2):
+            scene.save(feed, "append", json_formats=f"ts {form}", **options)
+        _assert_rows(scene, f"2026-01-05 {stored} 1")
+        return message
+
+    return story
+
+
+def _seconds_before_1970(scene: Scene) -> str:
     _create(scene)
-    feed = _session(scene).sql("""SELECT '{"ts": 202601050930, "v": 1}' value""")
-    options = {"json_column": "value", "json_schema": "ts TIMESTAMP, v LONG"}
-    message = error_of(lambda: scene.save(feed, "append", **options))
-    form = re.findall(r"such as '(\w+)'", message)[0]
+    scene.sql("ALTER TABLE {} ADD COLUMN born TIMESTAMP")
+    rows = _session(scene).sql("SELECT TIMESTAMP '2026-01-01' ts, 1L v, -157766400L born")
+    message = error_of(lambda: scene.save(rows, "append"))
+    option = re.findall(r"its unit in (\w+)", message)[0]
     for _ in range(2):
-        scene.save(feed, "append", json_formats=f"ts {form}", **options)
-    _assert_rows(scene, "2026-01-05 14:30 1")
+        scene.save(rows, "append", **{option: "born s"})
+    assert (found := scene.sql("SELECT year(born) FROM {}")) == [(1965,)], found
     return message
 
 
@@ -163,8 +195,12 @@ _STORIES = {
     "a merge into a recorded zone": _merge_into_a_recorded_zone,
     "a repeated hour": _repeated_hour,
     "nanoseconds as a time": _nanoseconds,
-    "a date as digits": _date_as_digits,
-    "a date as digits in a message": _date_in_a_message,
+    "a date for a DATE column": _dates_for_a_date_column,
+    "a date as digits": _date_as_digits(20260105, "05:00"),
+    "a date and an hour as digits": _date_as_digits(2026010509, "14:00"),
+    "a date as digits in a message": _date_in_a_message(202601050930, "14:30"),
+    "a date and an hour in a message": _date_in_a_message(2026010509, "14:00"),
+    "seconds before 1970 in an ordinary column": _seconds_before_1970,
     "a small number as a timestamp": _small_number,
 }
 ALL = {name: _in_own_session(story) for name, story in _STORIES.items()}

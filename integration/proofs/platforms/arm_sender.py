@@ -62,6 +62,7 @@ def _pause(done: str) -> None:
 def _open(addr: str, slot: Path) -> Sender:
     return Sender(
         addr=addr,
+        ntz_zone="UTC",
         sf_dir=str(slot.parent),
         sender_id=slot.name,
         sf_durability="flush",

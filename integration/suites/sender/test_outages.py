@@ -48,7 +48,9 @@ def test_an_outage_while_writing_loses_nothing(start_server: Any, tmp_path: Path
                 {
                     "n": np.arange(first, first + rows),
                     "s": pa.array([f"s{k % 50}" for k in range(rows)]),
-                    "ts": pa.array(np.arange(first, first + rows) + START, pa.timestamp("us")),
+                    "ts": pa.array(
+                        np.arange(first, first + rows) + START, pa.timestamp("us", "UTC")
+                    ),
                 }
             )
             assert sender.write(table, table="outage", timestamp="ts", symbols=["s"]) == rows
@@ -81,7 +83,9 @@ def test_a_full_disk_of_the_server_loses_nothing(start_server: Any, tmp_path: Pa
                 assert sender.drain(DRAIN_SECONDS)
                 running.fill_disk()
             numbers = np.arange(i * rows, (i + 1) * rows)
-            table = pa.table({"n": numbers, "ts": pa.array(numbers + START, pa.timestamp("us"))})
+            table = pa.table(
+                {"n": numbers, "ts": pa.array(numbers + START, pa.timestamp("us", "UTC"))}
+            )
             sender.write(table, table="full", timestamp="ts")
         eventually("frames are refused", lambda: len(told) > 2)
         assert {error.category for error in told} == {"INTERNAL_ERROR"}
@@ -118,7 +122,7 @@ def test_what_a_killed_process_left_is_sent_by_the_next(
         from questdb_sf.sender import Sender
         sender = Sender(sys.argv[1])
         n = np.arange(100_000)
-        table = pa.table({"n": n, "s": [f"s{i % 7}" for i in n], "ts": pa.array(n + 10**15, pa.timestamp("us"))})
+        table = pa.table({"n": n, "s": [f"s{i % 7}" for i in n], "ts": pa.array(n + 10**15, pa.timestamp("us", "UTC"))})
         sender.write(table, table="killed", timestamp="ts", symbols=["s"])
         print(sender.flush(), flush=True)
         time.sleep(600)

@@ -128,12 +128,11 @@ def _spellings() -> Iterator[Series]:
 
 
 def _epochs() -> Iterator[Series]:
-    numbers = [*(_SECONDS * 1000**power for power in range(4)), _SECONDS * 10**9 + 1, 5]
+    numbers = [*(_SECONDS * 1000**power for power in range(4)), _SECONDS * 10**9 + 1, 5, 0]
     for kind in ("TIMESTAMP", "TIMESTAMP_NS"):
         name = f"epoch_{kind.lower()}"
         yield Series(PLAIN, name, kind, _LONG, numbers, json="TIMESTAMP")
-        # Without a unit, 0 is the only small number that the sink takes as a designated timestamp.
-        yield Series(Table(name), DESIGNATED, kind, _LONG, [*numbers[:-1], 0], json="TIMESTAMP")
+        yield Series(Table(name), DESIGNATED, kind, _LONG, numbers, json="TIMESTAMP")
         millis = [_SECONDS * 1000 + 1, 5]
         yield Series(PLAIN, f"{name}_ms", kind, _LONG, millis, json="TIMESTAMP", unit="ms")
 

@@ -277,9 +277,10 @@ class Sender:
         :param columns: other values, by name: bool, int (LONG), float, str (VARCHAR), datetime, :class:`Micros`,
             :class:`Nanos`, date (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, lists and numpy arrays
             of numbers (DOUBLE[]; a None in a list is NaN), or None. The scalars of numpy, pandas and Arrow count
-            as their like, and NA and NaT as nulls. Outside UTC, a plain datetime needs a zone, or the key
-            ``ntz_zone``. Other timestamps without a zone are read as UTC.
+            as their like, and NA and NaT as nulls. Outside UTC, each timestamp needs a zone, or the key
+            ``ntz_zone``.
         :param at: the designated timestamp: a datetime, :class:`Micros`, :class:`Nanos` or ``SERVER_TIMESTAMP``
+        :raises ~questdb_sf.errors.ConfigError: ``CONFIG_MISSING`` if a timestamp lacks its zone
         :raises ~questdb_sf.errors.DataError: if QuestDB cannot hold a value; the whole row is discarded
         :raises ~questdb_sf.errors.TableError: if the row would invent a value, or store a number as text
         :raises ~questdb_sf.errors.UseError: if the sender is closed
@@ -325,7 +326,8 @@ class Sender:
 
         :param data: pyarrow Table or RecordBatch, pandas DataFrame (a named index becomes columns, an index of integers
             without a name is left out, any other must be named), or anything with ``__arrow_c_stream__``, such as a
-            polars DataFrame
+            polars DataFrame. Outside UTC, its timestamps need a zone, or the key ``ntz_zone``; otherwise this raises
+            ``CONFIG_MISSING`` and writes nothing.
         :param table: name of the table
         :param timestamp: column with the designated timestamp, without nulls: times, ISO 8601 texts with an offset,
             or integers; ``None`` lets the server assign it
@@ -355,7 +357,7 @@ class Sender:
             )
             options = TableOptions(dedup_keys, partition_by, ttl, require_dedup)
             options.check_write(create_table, timestamp)
-            arrow_table = _arrow.as_table(data, table)
+            arrow_table = _arrow.as_table(data, table, self._naive_is_utc)
             names = self._names.changes(arrow_table.column_names, column_names)
             if names:
                 choices, options = choices.renamed(names), options.renamed(names)

@@ -6,12 +6,11 @@ import math
 import numbers
 import struct
 from collections.abc import Callable, Sequence
-from datetime import date, datetime
+from datetime import date
 from decimal import Decimal
 from typing import Any
 
-from questdb_sf.errors import ErrorCode
-from questdb_sf.sender import _values
+from questdb_sf.sender import _values, _zones
 from questdb_sf.sender._rows import SERVER_TIMESTAMP, describe
 from questdb_sf.sender._values import MAX_DIMENSIONS, Unfit, as_long, family, is_null, unsupported
 
@@ -54,16 +53,13 @@ def designated(value: Any) -> bytes:
 
 
 def zoned(pack: Callable[[Any], bytes]) -> Callable[[Any], bytes]:
-    """Makes :func:`column` or :func:`designated` reject a plain datetime without a zone."""
+    """Makes :func:`column` or :func:`designated` reject a timestamp without a zone."""
 
     def checked(value: Any) -> bytes:
-        if type(value) is datetime and value.tzinfo is None:
-            raise Unfit(
-                f"{value} has no time zone, and this process does not run in UTC. If it is local time, as from "
-                "datetime.now(), call .astimezone() on it. If it is UTC, open the sender with ntz_zone='UTC'",
-                ErrorCode.CONFIG_MISSING,
-            )
-        return pack(value)
+        cell = pack(value)
+        if cell[0] in b"tn":
+            _zones.check_value(value)
+        return cell
 
     return checked
 

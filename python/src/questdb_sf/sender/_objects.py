@@ -21,7 +21,7 @@ from typing import Any
 import pyarrow as pa
 
 from questdb_sf.errors import DataError, ErrorCode
-from questdb_sf.sender import _cells, _values
+from questdb_sf.sender import _cells, _values, _zones
 from questdb_sf.sender._ipv4 import Ipv4Texts
 from questdb_sf.sender._packages import missing
 from questdb_sf.sender._rows import describe
@@ -39,13 +39,13 @@ _KEPT_BY_ARROW = ({str, float}, {bytes}, {bool}, {int, float}, {Decimal}, {date}
 _ARROW_ERRORS = (pa.ArrowException, OverflowError, TypeError, ValueError)
 
 
-def exact_array(values: Any, table: str, column: Any) -> Any:
+def exact_array(values: Any, table: str, column: Any, naive_is_utc: bool) -> Any:
     """The Arrow array of a list or a numpy array of objects. NaN, NaT and NA are nulls, as in pandas."""
     if _kept_by_arrow(values):
         # If this fails, the slower way finds the row.
         with suppress(*_ARROW_ERRORS):
             return pa.array(values, from_pandas=True)
-    return _Objects(values, table, column).array()
+    return _Objects(values, table, column, naive_is_utc).array()
 
 
 def _kept_by_arrow(values: Any) -> bool:
@@ -64,9 +64,10 @@ def _kept_by_arrow(values: Any) -> bool:
 class _Objects:
     """A column that must be judged value by value."""
 
-    def __init__(self, values: Any, table: str, column: Any) -> None:
+    def __init__(self, values: Any, table: str, column: Any, naive_is_utc: bool) -> None:
         self._values = [None if is_null(value) else value for value in values]
         self._column = column
+        self._naive_is_utc = naive_is_utc
         self._place = f"table '{table}', column '{column}'"
         self._examples: dict[str, Any] = {}  # the first value of each family, in arrays too
 
@@ -101,9 +102,7 @@ class _Objects:
                 done.append(None if value is None else convert(value))
         except Unfit as unfit:
             written = 0 if unfit.code is ErrorCode.VALUE_INVALID else None
-            raise DataError(
-                unfit.code, f"{self._place}, row {len(done)}: {unfit}", written
-            ) from None
+            raise unfit.at(f"{self._place}, row {len(done)}", written) from None
         return done
 
     def _plain(self, value: Any, depth: int = 0) -> Any:
@@ -156,6 +155,8 @@ class _Objects:
     def _times(self, nanos: list[Any]) -> Any:
         """Microseconds, unless a value needs nanoseconds or its type says so."""
         self._each(self._refuse_array, nanos)
+        if not self._naive_is_utc:
+            self._each(_zones.check_value, self._values)
         fine = any(one and one % 1_000 for one in nanos) or all(
             one is None or _values.in_nanos(one) for one in self._values
         )
@@ -169,7 +170,8 @@ class _Objects:
                 )
             return time // step
 
-        return pa.array(self._each(ticks, nanos), pa.timestamp("ns" if fine else "us"))
+        zone = None if self._naive_is_utc else "UTC"  # so that the column passes as its values have
+        return pa.array(self._each(ticks, nanos), pa.timestamp("ns" if fine else "us", zone))
 
     def _refuse_array(self, value: Any) -> None:
         if isinstance(value, list):

@@ -18,7 +18,6 @@ from typing import Any, NamedTuple
 from zoneinfo import ZoneInfo
 
 from questdb_sf._text.times import EPOCH
-from questdb_sf.errors import ConfigError, DataError
 from questdb_sf.sender import _cells, _values
 from questdb_sf.sender._cells import column, designated, symbol
 from questdb_sf.sender._jvm import Jvm
@@ -127,7 +126,7 @@ class _Shape:
 class RowPacker:
     """Passes the rows of one sender to the engine. Not thread-safe.
 
-    :param naive_is_utc: false to reject a plain datetime without a zone
+    :param naive_is_utc: false to reject a timestamp without a zone
     """
 
     def __init__(self, jvm: Jvm, sender: Any, naive_is_utc: bool) -> None:
@@ -274,9 +273,7 @@ class RowPacker:
             places = [*(f"column '{name}'" for name in names[1:]), "designated timestamp"]
             # The engine discards this unfinished row, but may find an earlier fault in it.
             self._engine.add(b"".join(parts))
-            message = f"table '{names[0]}', {places[len(parts) - 1]}: {unfit}"
-            kind = ConfigError if unfit.code in ConfigError.codes else DataError
-            raise kind(unfit.code, message) from unfit.__cause__
+            raise unfit.at(f"table '{names[0]}', {places[len(parts) - 1]}") from unfit.__cause__
         return b"".join(parts)
 
     def _learn(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:

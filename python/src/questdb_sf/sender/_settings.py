@@ -48,7 +48,7 @@ def config_of(jvm: Jvm, connect_string: str | None, keywords: Mapping[str, objec
 
 
 def naive_is_utc(config: Any) -> bool:
-    """Whether a datetime without a zone means UTC, by ``ntz_zone`` or by the zone of this process."""
+    """Whether a timestamp without a zone means UTC, by ``ntz_zone`` or by the zone of this process."""
     zone = config.ntzZone().orElse(None)
     if zone is None:
         return time.timezone == time.altzone == 0

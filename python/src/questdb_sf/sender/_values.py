@@ -13,7 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from questdb_sf._text.times import EPOCH
-from questdb_sf.errors import ErrorCode
+from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError
 from questdb_sf.sender._rows import Micros, Nanos, describe
 
 MAX_DIMENSIONS = 32
@@ -46,6 +46,11 @@ class Unfit(Exception):
     def __init__(self, why: str, code: ErrorCode = ErrorCode.VALUE_INVALID) -> None:
         super().__init__(why)
         self.code = code
+
+    def at(self, place: str, rows_written: int | None = None) -> QuestDBSfError:
+        """The error for the caller."""
+        kind = ConfigError if self.code in ConfigError.codes else DataError
+        return kind(self.code, f"{place}: {self}", rows_written)
 
 
 def unsupported(why: str) -> Unfit:

@@ -10,8 +10,11 @@ from typing import Any, Literal
 import pyarrow as pa
 
 from questdb_sf.errors import DataError, ErrorCode
+from questdb_sf.sender import _zones
 
 _UNITS = ("s", "ms", "us", "ns")
+_ExactArray = Callable[[Any, Any], Any]
+"""Converts the objects of a column, given with its name."""
 
 
 @dataclass(frozen=True)
@@ -86,21 +89,37 @@ def _bad_argument(argument: str, given: Any, advice: str) -> DataError:
     )
 
 
-def as_table(data: Any, table: str) -> Any:
-    """Converts the data to a pyarrow.Table, without copying if possible."""
+def as_table(data: Any, table: str, naive_is_utc: bool) -> Any:
+    """Converts the data to a pyarrow.Table, without copying if possible.
+
+    :param naive_is_utc: false to reject timestamps without a zone
+    """
+
+    def exact(values: Any, column: Any) -> Any:
+        from questdb_sf.sender._objects import exact_array
+
+        return exact_array(values, table, column, naive_is_utc)
+
+    # The package of the data's class, and those of its base classes.
+    packages = [kind.__module__.split(".")[0] for kind in type(data).__mro__]
+    arrow = _converted(data, table, packages, exact)
+    if not naive_is_utc:
+        _zones.check_columns(table, arrow, data, packages)
+    return arrow
+
+
+def _converted(data: Any, table: str, packages: list[str], exact_array: _ExactArray) -> Any:
     if isinstance(data, pa.Table):
         return data
     if isinstance(data, pa.RecordBatch):
         return pa.Table.from_batches([data])
-    # The package of the data's class, and those of its base classes.
-    packages = [kind.__module__.split(".")[0] for kind in type(data).__mro__]
     if packages[0] == "pandas" and hasattr(data, "columns"):
-        return _from_pandas(data, table)
+        return _from_pandas(data, table, exact_array)
     if hasattr(data, "__arrow_c_stream__"):
         if "pandas" in packages and hasattr(data, "columns"):
-            return _with_exact_objects(data, table, pa.table)
+            return _with_exact_objects(data, exact_array, pa.table)
         if "polars" in packages and hasattr(data, "get_columns"):
-            return _from_polars(data, table)
+            return _from_polars(data, exact_array)
         return pa.table(data)
     raise TypeError(
         "write() takes a pyarrow Table or RecordBatch, a pandas DataFrame, or an object with __arrow_c_stream__, not "
@@ -108,7 +127,7 @@ def as_table(data: Any, table: str) -> Any:
     )
 
 
-def _from_pandas(frame: Any, table: str) -> Any:
+def _from_pandas(frame: Any, table: str, exact_array: _ExactArray) -> Any:
     """Writes a named index as columns, and omits pandas' default row numbers."""
     index = frame.index
     default_index = index.nlevels == 1 and index.name is None and index.dtype.kind in "iu"
@@ -122,7 +141,7 @@ def _from_pandas(frame: Any, table: str) -> Any:
         )
     try:
         convert = partial(pa.Table.from_pandas, preserve_index=not default_index)
-        arrow = _with_exact_objects(frame, table, convert)
+        arrow = _with_exact_objects(frame, exact_array, convert)
     except pa.ArrowException as error:
         raise DataError(
             ErrorCode.TYPE_UNSUPPORTED,
@@ -131,12 +150,10 @@ def _from_pandas(frame: Any, table: str) -> Any:
     return arrow.replace_schema_metadata(None)
 
 
-def _with_exact_objects(frame: Any, table: str, convert: Callable[[Any], Any]) -> Any:
+def _with_exact_objects(frame: Any, exact_array: _ExactArray, convert: Callable[[Any], Any]) -> Any:
     """Converts a pandas frame with placeholders for its objects, and then puts those in."""
     import numpy as np
     import pandas as pd
-
-    from questdb_sf.sender._objects import exact_array
 
     levels = [frame.index.get_level_values(level) for level in range(frame.index.nlevels)]
     width = frame.shape[1]
@@ -149,7 +166,7 @@ def _with_exact_objects(frame: Any, table: str, convert: Callable[[Any], Any]) -
         if (dtype if as_it_is else dtype.categories.dtype) != "object":
             continue
         values = frame.iloc[:, at] if at < width else levels[at - width]
-        exact[at] = exact_array(values.to_numpy(object), table, values.name)
+        exact[at] = exact_array(values.to_numpy(object), values.name)
         if at < width:
             rest.isetitem(at, placeholder)
         else:
@@ -161,13 +178,11 @@ def _with_exact_objects(frame: Any, table: str, convert: Callable[[Any], Any]) -
     return arrow
 
 
-def _from_polars(frame: Any, table: str) -> Any:
+def _from_polars(frame: Any, exact_array: _ExactArray) -> Any:
     """Converts a polars frame. For a column of objects, polars would export their addresses."""
     names = [name for name, dtype in frame.schema.items() if str(dtype) == "Object"]
     if not names:
         return pa.table(frame)
-    from questdb_sf.sender._objects import exact_array
-
-    exact = {name: exact_array(frame[name].to_list(), table, name) for name in names}
+    exact = {name: exact_array(frame[name].to_list(), name) for name in names}
     rest = pa.table(frame.drop(names))
     return pa.table({name: exact[name] if name in exact else rest[name] for name in frame.columns})

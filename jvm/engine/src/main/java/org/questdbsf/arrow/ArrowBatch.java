@@ -1,16 +1,12 @@
 package org.questdbsf.arrow;
 
 import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import org.questdbsf.arrow.ArrowWriter.FrameBlock;
-import org.questdbsf.convert.TimeValues;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -95,25 +91,6 @@ public final class ArrowBatch {
       }
     }
 
-    /** A designated timestamp before 1973 is more likely a number in another form or unit. */
-    void requirePlausibleTimes(TableBlock block, int at) {
-      if (name != null || conversion == null || !conversion.assumesUnit(values.kind())) {
-        return;
-      }
-      ColumnBuffer times = block.designated(type);
-      for (int row = 0; row < block.rows(); row++) {
-        long micros = times.microsAt(row);
-        if (micros > 0 && micros < TimeValues.PLAUSIBLE_FROM * 1_000_000) {
-          String fault =
-              ("value %s would be %s, and its unit is not set; convert the column to timestamps,"
-                      + " or, if it counts from 1970, pass timestamp_unit")
-                  .formatted(times.timeAt(row), Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
-          throw new BulkColumn(times)
-              .error(ErrorCode.VALUE_INVALID, rows.firstNumber() + at + row, fault);
-        }
-      }
-    }
-
     String layout() {
       return name + ":" + (conversion == null ? type : conversion.converter.target().ddl());
     }
@@ -133,7 +110,8 @@ public final class ArrowBatch {
     Column last = columns.remove(columns.size() - 1);
     conversion.requireFit(last.values().kind());
     QwpType type = conversion.converter.target().type();
-    columns.add(new Column(last.name(), type, last.rows(), null, last.values(), conversion));
+    Conversion own = last.name() == null ? conversion.designated() : conversion;
+    columns.add(new Column(last.name(), type, last.rows(), null, last.values(), own));
   }
 
   /** Adds a column without a type, whose values are all null. It is not sent. */
@@ -362,7 +340,6 @@ public final class ArrowBatch {
           }
           block.endRow();
         }
-        columns.forEach(column -> column.requirePlausibleTimes(block, at));
       }
       filled = true;
     } finally {

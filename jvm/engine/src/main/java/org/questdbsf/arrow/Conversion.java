@@ -41,6 +41,17 @@ public final class Conversion {
             .converter("", hasUnit ? ConversionRules.PLAIN.withUnit(unit) : ConversionRules.PLAIN);
   }
 
+  private Conversion(ColumnConverter converter, String label, boolean hasUnit) {
+    this.converter = converter;
+    this.label = label;
+    this.hasUnit = hasUnit;
+  }
+
+  /** Returns a copy for the designated timestamp. */
+  Conversion designated() {
+    return new Conversion(converter.designated(), label, hasUnit);
+  }
+
   /** Throws TYPE_UNSUPPORTED if no value of this kind can be converted. */
   void requireFit(ValueKind kind) {
     if (!kind.fits(converter.target().type())) {
@@ -60,7 +71,7 @@ public final class Conversion {
   }
 
   /** Whether values of this kind become times in a unit that the caller has not given. */
-  boolean assumesUnit(ValueKind kind) {
+  private boolean assumesUnit(ValueKind kind) {
     return !hasUnit && kind == ValueKind.INTEGER && converter.target().isTime();
   }
 

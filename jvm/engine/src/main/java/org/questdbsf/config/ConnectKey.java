@@ -164,8 +164,8 @@ public enum ConnectKey implements Option {
       of(STRING),
       none(),
       SENDER_ONLY,
-      "UTC: read a datetime without a time zone as UTC in row(). If unset, a process in another"
-          + " time zone rejects such a value. Sender takes no other zone."),
+      "UTC: read timestamps without a time zone as UTC. If unset, a process in another time zone"
+          + " rejects them. Sender takes no other zone."),
 
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), EVERYWHERE, "Timeout for opening a TCP connection."),

@@ -27,6 +27,7 @@ public final class ColumnConverter {
   private static final int LONG256_BYTES = 32;
   private static final int LONG_DIGITS = 18;
 
+  private final String column;
   private final ColumnType target;
   private final QwpType type;
   private final ValueKind kind;
@@ -35,6 +36,7 @@ public final class ColumnConverter {
   private final long columnUnit;
   private final long numberUnit;
   private final boolean unitGiven;
+  private final long unitlessFrom; // in seconds since 1970
   private final long unscaledBound;
   private final TextLength textLength;
 
@@ -50,6 +52,17 @@ public final class ColumnConverter {
   /** Creates the conversions for a column whose texts have this length; null for any. */
   public ColumnConverter(
       String column, ColumnType target, ConversionRules rules, TextLength textLength) {
+    this(column, target, rules, textLength, TimeValues.YEAR);
+  }
+
+  private ColumnConverter(
+      String column,
+      ColumnType target,
+      ConversionRules rules,
+      TextLength textLength,
+      long unitlessFrom) {
+    this.column = column;
+    this.unitlessFrom = unitlessFrom;
     this.textLength = textLength;
     this.target = target;
     this.type = target.type();
@@ -61,6 +74,11 @@ public final class ColumnConverter {
     this.numberUnit = unit.equals(ConversionRules.OF_COLUMN) ? columnUnit : TimeValues.unit(unit);
     this.unitGiven = ConversionRules.UNITS.contains(unit);
     this.unscaledBound = BigInteger.TEN.pow(Math.min(target.precision(), LONG_DIGITS)).longValue();
+  }
+
+  /** Returns a copy for a designated timestamp, whose numbers need a unit until March 1973. */
+  public ColumnConverter designated() {
+    return new ColumnConverter(column, target, rules, textLength, TimeValues.PLAUSIBLE_FROM);
   }
 
   public ColumnType target() {
@@ -390,7 +408,42 @@ public final class ColumnConverter {
 
   /** As {@link #time(long, QwpType)}, from a number in the unit that the rules give. */
   public long timeOfNumber(long number) {
-    String plausible = unitGiven ? null : TimeValues.plausibleUnit(number, numberUnit);
+    if (!unitGiven) {
+      requireEvidentUnit(number);
+    }
+    if (TimeValues.isAfter9999(number, numberUnit)) {
+      throw invalid(
+          "value %s in %s is a time after the year 9999; %s"
+              .formatted(
+                  number,
+                  TimeValues.name(numberUnit),
+                  remedy(
+                      "set this column's unit in timestamp_units, as in \"created ns\"",
+                      "give it as a time")));
+    }
+    return number == Long.MIN_VALUE ? time(number, type) : inColumnUnit(number, numberUnit);
+  }
+
+  /**
+   * Rejects a number without a unit that probably means another time. Dates come first, because the
+   * advice to read 2026010509 as seconds would store the year 2034. A count of days, of rows, or of
+   * seconds before 1973 lands close to the epoch. Zero is the same time in every unit.
+   */
+  private void requireEvidentUnit(long number) {
+    String form = DateDigits.formOf(number);
+    if (form != null) {
+      throw invalid(
+          "value %s looks like a date of the form %s, and its unit is not set; %s"
+              .formatted(
+                  number,
+                  form,
+                  remedy(
+                      "parse it with to_timestamp(string(...), '%s'), or, if it counts from 1970,"
+                              .formatted(form)
+                          + " give its unit in timestamp_units",
+                      "give it as a time")));
+    }
+    String plausible = TimeValues.plausibleUnit(number, numberUnit);
     if (plausible != null) {
       long unit = TimeValues.unit(plausible);
       throw invalid(
@@ -406,30 +459,20 @@ public final class ColumnConverter {
                           + " timestamp_units",
                       "give it as a time")));
     }
-    String form = unitGiven ? null : DateDigits.formOf(number);
-    if (form != null) {
+    long perSecond = TimeValues.SECOND / numberUnit;
+    if (number != 0
+        && number >= -TimeValues.YEAR * perSecond
+        && number < unitlessFrom * perSecond) {
       throw invalid(
-          "value %s looks like a date of the form %s, and its unit is not set; %s"
+          "value %s would be %s, because it has no unit and counts as %s; %s"
               .formatted(
                   number,
-                  form,
-                  remedy(
-                      "parse it with to_timestamp(string(...), '%s'), or, if it counts from 1970,"
-                              .formatted(form)
-                          + " give its unit in timestamp_units",
-                      "give it as a time")));
-    }
-    if (TimeValues.isAfter9999(number, numberUnit)) {
-      throw invalid(
-          "value %s in %s is a time after the year 9999; %s"
-              .formatted(
-                  number,
+                  TimeValues.instant(number, numberUnit),
                   TimeValues.name(numberUnit),
                   remedy(
-                      "set this column's unit in timestamp_units, as in \"created ns\"",
+                      "convert it to a timestamp, or give its unit in timestamp_units",
                       "give it as a time")));
     }
-    return number == Long.MIN_VALUE ? time(number, type) : inColumnUnit(number, numberUnit);
   }
 
   /** Writes a UUID, or its text. */

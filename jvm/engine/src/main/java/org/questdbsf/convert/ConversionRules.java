@@ -56,7 +56,7 @@ public record ConversionRules(
   /** A key of the stored form that is left out while it is empty. */
   public static final String GIVEN_AS_NULL = "given_as_null";
 
-  /** Microseconds, unless the number looks like a time in a coarser unit. */
+  /** Microseconds, unless the number looks like a date, or like a count in another unit. */
   public static final String UNSET = "unset";
 
   /** As {@link #UNSET}, in the unit of the column. */

@@ -14,6 +14,9 @@ public final class TimeValues {
   static final long MICRO = 1_000;
   public static final long YEAR_10000 = 253_402_300_800L;
 
+  /** Seconds in the year 1970, and in the year before it. */
+  static final long YEAR = 365 * 86_400L;
+
   /** Seconds of the years 1973 to 2286: a number in this range is probably a time. */
   public static final long PLAUSIBLE_FROM = 100_000_000L;
 

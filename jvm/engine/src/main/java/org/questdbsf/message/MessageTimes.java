@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.DateDigits;
 import org.questdbsf.convert.SpelledNumbers;
 import org.questdbsf.convert.TimeText;
 import org.questdbsf.convert.TimeValues;
@@ -48,8 +49,6 @@ final class MessageTimes {
   private static final long YEAR_2000 = 946_684_800L;
   private static final long TICK_NANOS = 100;
   private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
-  private static final Pattern COMPACT_DATE =
-      Pattern.compile("(19|20)\\d\\d(0[1-9]|1[0-2])([0-2]\\d|3[01])[0-2]\\d([0-5]\\d)*");
   private static final Pattern UNIVERSAL = Pattern.compile("(?i)(?<![a-z])(Z|UTC|GMT)(?![a-z+-])");
   private static final String NAME_A_FORMAT =
       "; for another form, give its pattern in json_formats";
@@ -146,6 +145,10 @@ final class MessageTimes {
     if (unit > TimeValues.SECOND || origin != 0) {
       return instant(BigDecimal.valueOf(number));
     }
+    String form = unit == 0 ? DateDigits.formOf(number) : null;
+    if (form != null) {
+      throw spellsDate(number, form);
+    }
     long nanos = unit == 0 ? unitOf((double) number) : unit;
     long seconds = Math.floorDiv(number, TimeValues.SECOND / nanos);
     if (!isUsual(nanos, seconds)) {
@@ -193,6 +196,10 @@ final class MessageTimes {
 
   /** Reads a count that may have a fraction. */
   Instant instant(BigDecimal number) {
+    String form = unit == 0 ? DateDigits.formOf(number) : null;
+    if (form != null) {
+      throw spellsDate(number.longValue(), form);
+    }
     long nanos = unit == 0 ? unitOf(number.doubleValue()) : unit;
     BigDecimal seconds =
         number.multiply(BigDecimal.valueOf(nanos, 9)).add(BigDecimal.valueOf(origin));
@@ -300,11 +307,10 @@ final class MessageTimes {
           "value %s in %s is outside the years 1 to 9999; correct its unit in timestamp_units"
               .formatted(Escaping.value(number), format == null ? TimeValues.name(nanos) : format));
     }
-    if (unit == 0 && seconds < YEAR_2000 && hasOtherForm(number.toString(), nanos)) {
+    if (unit == 0 && seconds < YEAR_2000 && looksLikeTicks(number, nanos)) {
       throw invalid(
-          ("value %s would be %s, but looks like a date or like .NET's ticks; give its form in"
-                  + " json_formats, such as 'yyyyMMddHHmm' or ticks, or its unit in"
-                  + " timestamp_units")
+          ("value %s would be %s, but looks like .NET's ticks; give it the form ticks in"
+                  + " json_formats, or give its unit in timestamp_units")
               .formatted(Escaping.value(number), Instant.ofEpochSecond(seconds)));
     }
     if (unit == 0 && !isUsual(nanos, seconds)) {
@@ -328,9 +334,16 @@ final class MessageTimes {
   }
 
   /** As nanoseconds, .NET's ticks of this century are times between 1989 and 1991. */
-  private static boolean hasOtherForm(String number, long nanos) {
-    return (nanos == 1 && number.matches("6[3-6]\\d{16}"))
-        || COMPACT_DATE.matcher(number).matches();
+  private static boolean looksLikeTicks(Number number, long nanos) {
+    return nanos == 1 && number.toString().matches("6[3-6]\\d{16}");
+  }
+
+  private static SfException spellsDate(long number, String form) {
+    return invalid(
+        ("value %s looks like a date, and its unit is not set; give a JSON field its form in"
+                + " json_formats, such as '%s', or convert a column to a timestamp. If it counts"
+                + " from 1970, give its unit in timestamp_units")
+            .formatted(number, form));
   }
 
   /** By the name of each unit that was guessed, an example. */

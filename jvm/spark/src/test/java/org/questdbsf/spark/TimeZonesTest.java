@@ -121,6 +121,27 @@ class TimeZonesTest {
   }
 
   @Test
+  void datesForADateColumnNeedItsRecordOrColumnTypes() {
+    create("TIMESTAMP");
+    TestSpark.SERVER.sql("ALTER TABLE %s ADD COLUMN due DATE".formatted(table));
+    String row = "SELECT timestamp_seconds(1) ts, 1 n, %s due".formatted(DAY);
+    String update = "UPDATE @ SET due = DATE '2026-01-06'";
+    assertRejected("INSERT INTO @ " + row, "CONFIG_MISSING", "column_types='due DATE'");
+    assertRejected(update, "column_types");
+    assertRejected("MERGE INTO @ t USING (%s)".formatted(row) + UPSERT, "column_types");
+    useCatalog(Map.of("column_types", "due DATE"));
+    sql("INSERT INTO @ " + row);
+    assertEquals(List.of("1"), sql("SELECT n FROM @ WHERE due = " + DAY));
+    sql(update);
+    assertEquals(List.of("2026-01-06"), sql("SELECT string(due) FROM @"));
+
+    useCatalog(Map.of());
+    sql("CREATE TABLE @_own TBLPROPERTIES (column_types 'due DATE') AS " + row);
+    sql("INSERT INTO @_own " + row);
+    assertEquals(List.of("2"), sql("SELECT count(*) FROM @_own WHERE due = " + DAY));
+  }
+
+  @Test
   void mergeKeepsAnExplicitCastAndAConstantBound() {
     create("TIMESTAMP");
     sql("INSERT INTO @ VALUES (CAST(%s AS TIMESTAMP), 1)".formatted(NOON));

@@ -15,8 +15,6 @@ import org.apache.spark.sql.types.DecimalType;
 import org.questdbsf.admission.RecordedCast;
 import org.questdbsf.convert.ClockChange;
 import org.questdbsf.convert.ColumnConverter;
-import org.questdbsf.convert.ConversionRules;
-import org.questdbsf.convert.TimeValues;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -124,13 +122,10 @@ final class TimeWriters {
     LongReader reader = longs(kind, inZone);
     InstantReader fine = fine(kind, inZone);
     QwpType unit = unit(kind);
-    LongUnaryOperator ofNumber =
-        SenderSettings.rules(options).unitOf(column.name()).equals(ConversionRules.UNSET)
-            ? number -> recent(number, converter)
-            : converter::timeOfNumber;
+    ColumnConverter numbers = converter.designated();
     return switch (kind) {
-      case INT -> (row, i) -> ofNumber.applyAsLong(row.getInt(i));
-      case LONG -> (row, i) -> ofNumber.applyAsLong(row.getLong(i));
+      case INT -> (row, i) -> numbers.timeOfNumber(row.getInt(i));
+      case LONG -> (row, i) -> numbers.timeOfNumber(row.getLong(i));
       case STRING ->
           (row, i) -> {
             byte[] text = row.getUTF8String(i).getBytes();
@@ -142,18 +137,6 @@ final class TimeWriters {
                   ? converter.time(reader.read(row, i), unit)
                   : converter.time(fine.read(row, i));
     };
-  }
-
-  /** A small number is a count of days or of rows, not a time. Zero is a constant timestamp. */
-  private static long recent(long number, ColumnConverter converter) {
-    long time = converter.timeOfNumber(number);
-    if (number > 0 && number < TimeValues.PLAUSIBLE_FROM * MICROS_IN_SECOND) {
-      throw FieldWriters.invalid(
-          ("value %s has no unit, and as microseconds it would be %s; convert it to a timestamp,"
-                  + " or give its unit in timestamp_units")
-              .formatted(number, Instant.EPOCH.plus(number, ChronoUnit.MICROS)));
-    }
-    return time;
   }
 
   /** The error for a designated timestamp that two instants share, in a table with keys. */

@@ -14,7 +14,6 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.StandIns;
 import org.questdbsf.spark.options.LocalZones;
 import org.questdbsf.spark.options.OptionRules;
@@ -116,9 +115,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
       SparkType kind = SparkType.of(column.source());
       boolean isDate = kind == SparkType.DATE;
       boolean isLocal =
-          isDate
-              ? column.target().type() != QwpType.DATE // whose days begin in UTC for any client
-              : kind == SparkType.TIMESTAMP_NTZ || kind == SparkType.TIMESTAMP_NTZ_NANOS;
+          isDate || kind == SparkType.TIMESTAMP_NTZ || kind == SparkType.TIMESTAMP_NTZ_NANOS;
       if (isLocal
           && column.target().isTime()
           && table.columnType(name).flatMap(ColumnType::find).filter(ColumnType::isTime).isPresent()
