@@ -3,6 +3,7 @@
 In a key, ``released`` is QuestDB's released Python client. *The floor* is the least work that a Spark writer
 can do: it only copies each cell into an array. *Sending* goes to a server that only acknowledges. An append to
 a table without deduplication keys has ``atomic=off``, except in the ``default_`` and ``exact_`` keys.
+``unchecked`` is the same write with ``allow=ROWS_MERGED``, which does not look for different rows with equal keys.
 """
 
 from __future__ import annotations
@@ -102,6 +103,8 @@ BARS = {
         ),
         Bar("exact_tasks_vs_direct", "A micro-batch from 200 tasks, against atomic=off", 1, "ms"),
         Bar("exact_bulk_vs_direct", "A write of five million rows, against atomic=off", 1, "ms"),
+        Bar("warm_keys_vs_unchecked", "The running job with keys, against no check", 1.1, "ms"),
+        Bar("upsert_vs_unchecked", "An upsert of ten million rows, against no check", 1.1, "ms"),
         Bar("server_cpu_200_vs_2", "The server's CPU for 200 small tasks, against two", 2, CPU),
         Bar("server_cpu_32_vs_2", "The server's CPU for 32 large tasks, against two", 1.2, CPU),
         Bar("spark_cpu_vs_server", "Spark's CPU for those 32 tasks, against the server's", 2, CPU),

@@ -76,10 +76,16 @@ def acknowledged(rig: Rig, name: str, write: Write, frame: Any, data: Source) ->
 
 
 def visible(
-    rig: Rig, name: str, write: Write, frame: Any, data: Source, columns: str = source.COLUMNS
+    rig: Rig,
+    name: str,
+    write: Write,
+    frame: Any,
+    data: Source,
+    columns: str = source.COLUMNS,
+    keys: str = "",
 ) -> Sample:
     """Times a write into a new table of the database, until its rows are visible."""
-    table, server = rig.new_table(name, columns=columns), rig.database
+    table, server = rig.new_table(name, keys, columns), rig.database
 
     def job() -> None:
         write(frame, data.symbols, server.addr, table)
@@ -235,6 +241,24 @@ def orders(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         java = partial(visible, rig, "java", with_java, frame, data)
         results |= _compare(rig, sink, {key: java}, keys, new_jvm=False)
     return results
+
+
+def upsert(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """Ten million rows into a new table with deduplication keys, until all are visible.
+
+    That is the most for which the check of equal keys must be exact.
+    """
+    data, dedup = rig.trades(10 * rig.effort.rows // 4), "DEDUP UPSERT KEYS(ts, id)"
+    frame = rig.spark.read.parquet(str(data.directory))
+    writes = {"default": with_defaults, "unchecked": partial(with_defaults, allow="ROWS_MERGED")}
+    contenders: dict[str, Contender] = {
+        name: partial(visible, rig, name, write, frame, data, keys=dedup)
+        for name, write in writes.items()
+    }
+    samples = interleave(contenders, 1, rig.effort.rounds)
+    if rig.profile:
+        jfr.profile(rig.spark._jvm, "upsert", contenders["default"])
+    return {"upsert_vs_unchecked": Comparison.of_times(samples["default"], samples["unchecked"])}
 
 
 def _fill(rig: Rig, table: str, first: str, days: int, each: int) -> None:

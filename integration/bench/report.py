@@ -20,13 +20,15 @@ Results = Mapping[str, Comparison]
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
 _JAVA, _PYTHON = "QuestDB's Java client", "QuestDB's Python client"
 _WRITE, _READ = "A batch write of a million rows", "Reading a table in one task"
-_DIRECT = "the same with `atomic=off`"
+_DIRECT, _UNCHECKED = "the same with `atomic=off`", "the same with `allow=ROWS_MERGED`"
 PUBLISHED = {
     "default_vs_jdbc": (_WRITE, "Spark's JDBC sink"),
     "default_vs_java": (_WRITE, f"{_JAVA} in Spark"),
     "default_vs_released": (_WRITE, f"{_PYTHON} in Spark"),
     "exact_bulk_vs_direct": ("A batch write of five million rows", _DIRECT),
     "exact_small_vs_direct": ("A micro-batch of 100 rows", _DIRECT),
+    "upsert_vs_unchecked": ("An upsert of ten million rows", _UNCHECKED),
+    "warm_keys_vs_unchecked": ("A micro-batch of a million JSON messages with keys", _UNCHECKED),
     "store_vs_ack": ("Sending a stream with `commit_on=store`", "a stream with `atomic=off`"),
     "json_vs_from_json": ("Sending JSON messages", "Spark's `from_json`"),
     "read_vs_jdbc": (_READ, "Spark's JDBC source"),

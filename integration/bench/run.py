@@ -59,6 +59,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
     batches.default: ("default_vs_jdbc", "default_vs_java", "default_vs_released"),
     batches.orders: tuple(batches.ORDERS),
+    batches.upsert: ("upsert_vs_unchecked",),
     batches.replace: ("replace_100_vs_10", "replace_vs_append"),
     batches.rerun: ("replace_keys_vs_append", "replace_local_vs_append"),
     merges.merge: merges.KEYS,
@@ -76,7 +77,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
     reads.pushdown: ("group_vs_query", "join_bytes"),
     shapes.database: shapes.DATABASE_KEYS,
-    running_job.warm: ("warm_keys_vs_by_hand", "warm_once_vs_by_hand"),
+    running_job.warm: tuple(running_job.SIDES),
     job.with_view: ("view_job_vs_by_hand",),
     job.whole: ("job_vs_by_hand",),
 }

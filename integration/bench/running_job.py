@@ -21,6 +21,12 @@ from tests.harness.waiting import eventually
 
 _CITIES = 20
 _WAIT_SECONDS = 300
+SIDES = {
+    "warm_keys_vs_by_hand": ("keys", "by hand", Comparison.of_rates),
+    "warm_once_vs_by_hand": ("once", "by hand", Comparison.of_rates),
+    "warm_keys_vs_unchecked": ("keys", "unchecked", Comparison.of_times),
+}
+"""The two streams of each key, and how they are compared."""
 
 
 def _messages(rig: Rig, number: int) -> Source:
@@ -77,19 +83,22 @@ def _turn(rig: Rig, stream: Stream, table: str, next_batch: Callable[[], Source]
 
 
 def warm(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """With Kafka's coordinates as keys, and with ``exactly_once``. All three views must agree at the end.
+    """With Kafka's coordinates as keys, and with ``exactly_once``. All views must agree at the end.
 
     A micro-batch of a million messages is timed until the view counts them. The source is Parquet with Kafka's
     columns. The stream by hand stores no keys.
     """
     batch = cache(partial(_messages, rig))
-    tables = {name: rig.unique("rides") for name in ("keys", "once", "by hand")}
+    names = dict.fromkeys(name for key in keys for name in SIDES[key][:2])
+    tables = {name: rig.unique("rides") for name in names}
     kafka = {"dedup_keys": "topic,partition,offset", "symbols": "city,topic"}
-    streams = {
-        "keys": _example(rig, batch(0), tables["keys"], ["*"], **kafka),
-        "once": _example(rig, batch(0), tables["once"], ["value"], exactly_once="on"),
-        "by hand": _by_hand(rig, batch(0), tables["by hand"]),
+    starts: dict[str, Callable[..., Stream]] = {
+        "keys": partial(_example, columns=["*"], **kafka),
+        "unchecked": partial(_example, columns=["*"], allow="ROWS_MERGED", **kafka),
+        "once": partial(_example, columns=["value"], exactly_once="on"),
+        "by hand": _by_hand,
     }
+    streams = {name: starts[name](rig, batch(0), table) for name, table in tables.items()}
     contenders = {
         name: partial(_turn, rig, stream, tables[name], map(batch, itertools.count()).__next__)
         for name, stream in streams.items()
@@ -100,8 +109,8 @@ def warm(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     first, *others = (rig.database.sql(aggregates.format(table)) for table in tables.values())
     if any(other != first for other in others):
         raise ValueError("the views of the running jobs differ")
-    results = {
-        f"warm_{name}_vs_by_hand": Comparison.of_rates(samples[name], samples["by hand"])
-        for name in ("keys", "once")
+    return {
+        key: compare(samples[ours], samples[theirs])
+        for key, (ours, theirs, compare) in SIDES.items()
+        if key in keys
     }
-    return {key: results[key] for key in keys}

@@ -84,6 +84,8 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "exact_large_vs_direct",
         "exact_tasks_vs_direct",
         "exact_bulk_vs_direct",
+        "warm_keys_vs_unchecked",
+        "upsert_vs_unchecked",
         "server_cpu_32_vs_2",
         "group_vs_query",
         "replace_100_vs_10",
@@ -93,7 +95,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "join_bytes",
     ]
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 21
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 23
 
 
 def test_the_readme_names_the_closest_rival_and_no_difference_within_the_spread() -> None:

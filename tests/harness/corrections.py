@@ -13,6 +13,7 @@ def corrections(spark: Any, batches: Any) -> Any:
     """Makes a micro-batch of each ``batch``. A task writes its own keys twice, and the next task's keys once.
 
     Only the last row of a key has ``v = 1``, so any two neighbours that change places leave a stale key.
+    Tasks have no defined order, so the write needs ``allow=ROWS_MERGED``.
     """
     rows = spark.range(0, 3 * STEP * TASKS, 1, TASKS).crossJoin(batches.hint("broadcast"))
     task, third = f"id div {3 * STEP}", f"id div {STEP} % 3"

@@ -2,10 +2,18 @@
 
 import pytest
 
-from integration.proofs.mistakes import advice, declarations, kafka_tables, keys, stories, streams
+from integration.proofs.mistakes import (
+    advice,
+    declarations,
+    first_writes,
+    kafka_tables,
+    keys,
+    stories,
+    streams,
+)
 from integration.proofs.mistakes.cures import CURES
 
-OLDER_MESSAGES = 142
+OLDER_MESSAGES = 140
 """The number of listed messages without a trial. It may only fall."""
 
 
@@ -23,7 +31,7 @@ def test_each_risky_message_is_listed_and_each_row_has_its_message():
 
 def test_a_new_risky_message_has_a_trial():
     trials = {*stories.ALL, *streams.ALL, *kafka_tables.ALL, *(cure.name for cure in CURES)}
-    trials |= {*keys.ALL, *declarations.ALL}
+    trials |= {*keys.ALL, *declarations.ALL, *first_writes.ALL}
     without = [row for row in advice.listed() if row.trial not in trials]
     assert [row for row in without if row.trial not in advice.WITHOUT_TRIAL] == []
     assert len(without) <= OLDER_MESSAGES

@@ -23,7 +23,7 @@ DRIVER = "org.questdbsf.spark.monitor"
     ],
 )
 def test_a_code_must_be_declared_or_excused(line):
-    assert complaints(line, {"ROWS_MERGED"}, ["ROWS_MERGED"]) == [line]
+    assert complaints(line, {"SMALL_TASKS"}, ["SMALL_TASKS"]) == [line]
     assert complaints(line, {"NO_DEDUP_KEYS"}) == []
     assert complaints(line, excused=["NO_DEDUP_KEYS"]) == []
 

@@ -144,7 +144,7 @@ class _Sink(Way):
                 if pair not in own and pair.column in ("BOOLEAN", "BYTE", "SHORT"):
                     data = data.append_column(pair.name, pa.array([True] * len(rows)))
             texts = [f"{p.name} {p.column}" for p in own if p.possible and p.column in oracle.TEXTS]
-            if texts and self.setting.situation == "up" and not isinstance(self, Replay):
+            if texts and not isinstance(self, Replay):
                 stated["column_types"] = ", ".join(sorted(texts))
         # A stream must not see half a file.
         pq.write_table(data, source / ".part")

@@ -88,8 +88,8 @@ def _constant_keys(scene: Scene) -> Any:
 
 
 def _merged(scene: Scene) -> str:
-    scene.save(_constant_keys(scene), "append")
-    message = scene.warning("If the rows are a backfill")
+    message = error_of(lambda: scene.save(_constant_keys(scene), "append"))
+    assert "ROWS_MERGED" in message, message
     scene.spark.sql(f"DELETE FROM {scene.name} WHERE topic = 'history'")
     return _backfill(scene, message, lambda rows, _: scene.save(rows, "append"), *_CONSTANTS)
 

@@ -115,7 +115,8 @@ def _equal_keys(write: Callable[..., object]) -> Callable[[Scene], str]:
 def _equal_keys_in_sql(scene: Scene) -> str:
     scene.sql("DROP TABLE {}")
     rows = "SELECT TIMESTAMP '2026-01-01 12:00:00Z' ts, 0L id, id + 1 v FROM range(0, 2, 1, 1)"
-    create = f"CREATE OR REPLACE TABLE {scene.name} TBLPROPERTIES (dedup_keys 'id') AS {rows}"
+    properties = "TBLPROPERTIES (timestamp 'ts', dedup_keys 'id')"
+    create = f"CREATE OR REPLACE TABLE {scene.name} {properties} AS {rows}"
     message = error_of(lambda: scene.spark.sql(create))
     assert not scene.spark.catalog.tableExists(scene.name)
     setting = f"spark.sql.catalog.{scene.name.partition('.')[0]}.allow"

@@ -23,6 +23,7 @@ from integration.proofs.mistakes import (
     advice,
     declarations,
     decoders,
+    first_writes,
     kafka_tables,
     keys,
     missing_values,
@@ -323,7 +324,7 @@ def _follow_cures(run: Run, spark: Any) -> None:
     }
     trials |= {
         (name, "streams"): partial(stories.tell, story, *place, log)
-        for name, story in (streams.ALL | declarations.ALL).items()
+        for name, story in (streams.ALL | declarations.ALL | first_writes.ALL).items()
     }
     for context, group in (("batch", RISKS), ("alone", ALONE | plain_sender.ALONE)):
         trials |= {

@@ -20,6 +20,7 @@ READINGS = [(0, "a", 90), (0, "b", 80), (10, "a", 0), (10, "c", 70)]
 """Seconds, sensor and value, in micro-batches of two. The mean of ``a`` falls to 45."""
 HIGH = [["b", 80], ["c", 70]]
 LATEST = [["a", 0], ["b", 80], ["c", 70]]
+_TIME_AND_ID = "timestamp 'ts', dedup_keys 'id'"
 
 
 class Readings:
@@ -221,7 +222,7 @@ def _merge_that_moves_the_time(scene: Scene) -> str:
     scene.sql("DROP TABLE {}")
     rows = "SELECT timestamp_seconds(v) AS ts, id, v, v AS a FROM VALUES {} AS t(id, v)"
     history = rows.format("('a', 2), ('a', 1), ('b', 4), (NULL, 2), (NULL, 1)")
-    scene.spark.sql(f"CREATE TABLE {scene.name} TBLPROPERTIES (dedup_keys 'id') AS {history}")
+    scene.spark.sql(f"CREATE TABLE {scene.name} TBLPROPERTIES ({_TIME_AND_ID}) AS {history}")
     merge = (
         "MERGE INTO {} t USING ({}) s ON t.id = s.id"
         " WHEN MATCHED AND s.ts > t.ts THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT *"
@@ -239,7 +240,7 @@ def _merge_that_moves_the_time(scene: Scene) -> str:
 def _update_of_a_key(scene: Scene) -> str:
     scene.sql("DROP TABLE {}")
     rows = "SELECT timestamp_seconds(v) ts, id, v FROM VALUES ('a', 1), ('b', 1), ('c', 2) t(id, v)"
-    scene.spark.sql(f"CREATE TABLE {scene.name} TBLPROPERTIES (dedup_keys 'id') AS {rows}")
+    scene.spark.sql(f"CREATE TABLE {scene.name} TBLPROPERTIES ({_TIME_AND_ID}) AS {rows}")
     message = error_of(lambda: scene.spark.sql(f"UPDATE {scene.name} SET id = 'c' WHERE id = 'a'"))
     (clause,) = find(r"old and new value with INSERT INTO \.\.\. (.*?)\.", message)
     for _ in range(2):

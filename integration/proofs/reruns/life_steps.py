@@ -202,7 +202,6 @@ class Script:
 
     def _run_stream(self, is_skipped: bool = False) -> None:
         self._act.lines.append("run_stream()")
-        self._allow("omitted column", bool(self._added_columns))
         if is_skipped:
             self._expect_warnings_of_append()
         else:
@@ -219,8 +218,6 @@ class Script:
         act.lines.append("repair()")
         self._is_last_batch_repaired = True
         self._allow("replayed letters", self._has_replayed_letters)
-        self._allow("merged keys", len({row[:2] for row in given}) < len(given))
-        self._allow("omitted column", bool(self._added_columns))
         if self._design.identity == "nothing":
             act.error, act.must_fail = "TABLE_MISMATCH.*keys", True
             return

@@ -19,10 +19,8 @@ WARNINGS = (
     ("gap", "OVERWRITE_RECOVERED", r"without rows"),
     ("order", "ROW_ORDER_CHANGED", ""),
     ("Parquet", "PARQUET_NOT_RESTORED", ""),
-    ("omitted column", "COLUMNS_OMITTED", ""),
     ("repeated batch", "DELETED_ROWS_MAY_RETURN", r"[Mm]icro-batch \d+"),
     ("repair", "DELETED_ROWS_MAY_RETURN", r"repair"),
-    ("merged keys", "ROWS_MERGED", r"% of a task's rows"),
     ("changed survivors", "REPAIR_MAY_DIFFER", r"surviving rows of .* differ"),
     ("replayed letters", "REPAIR_MAY_DIFFER", r"were replayed"),
 )

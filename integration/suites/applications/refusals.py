@@ -149,7 +149,7 @@ def write_corrections(spark: Any, address: str, work: Path) -> None:
     for batch in range(2):
         feed.add([{"batch": batch}])
     options = {"addr": address, "table": "corrections", "timestamp": "ts"}
-    options |= {"create_table": "on", "dedup_keys": "k"}
+    options |= {"create_table": "on", "dedup_keys": "k", "allow": "ROWS_MERGED"}
     frame = corrections(spark, feed.stream(spark))
     finish(write_stream(frame, work / "checkpoint-corrections", options, availableNow=True))
 

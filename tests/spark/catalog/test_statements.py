@@ -129,7 +129,7 @@ def test_tables_from_rows(sql: Any, spark: Any, server: ServerProcess) -> None:
         rows = spark.sql(f"SELECT 'tea' AS item, {price} AS price, {AT} AS ts")
         rows.write.mode(mode).options(symbols="item", **options).saveAsTable("qdb.t")
 
-    save("append", "1.5", dedup_keys="item")
+    save("append", "1.5", timestamp="ts", dedup_keys="item")
     save("append", "2.5", dedup_keys="item")
     sql("CREATE TABLE qdb.copy AS SELECT * FROM qdb.t")
     assert types(server, "copy") == {"item": "SYMBOL", "price": "DECIMAL(2,1)", "ts": "TIMESTAMP"}

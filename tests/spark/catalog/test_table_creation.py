@@ -85,7 +85,10 @@ def test_a_first_save_changes_no_value_for_the_table_of_a_feed(spark, days, valu
     writer = days.row(1).selectExpr("ts", f"{value} v").write
     with pytest.raises(Exception, match=f"another writer created it.*{why}"):
         writer.saveAsTable(
-            days.name, "questdb", "append", **{"dedup_keys": "v"} if why == "keys" else {}
+            days.name,
+            "questdb",
+            "append",
+            **{"timestamp": "ts", "dedup_keys": "v"} if why == "keys" else {},
         )
     assert (days.sums(), days.left()) == ([9], [])
 

@@ -19,7 +19,7 @@ TIME = "timestamp_seconds(1767225600 + id)"
 TS = f"{TIME} AS ts"
 MESSAGE = f"to_json(named_struct('ts', {TIME}, 'id', id, 'value', id / 2)) AS value"
 JSON = {"json_column": "value", "json_schema": "ts TIMESTAMP, id LONG NOT NULL, value DOUBLE"}
-KEYS = {"dedup_keys": "id"}
+KEYS = {"timestamp": "ts", "dedup_keys": "id"}
 NANOS = 1_767_225_600_123_456_789
 
 

@@ -14,14 +14,7 @@ from tests.spark.feeds import S, at
 pytestmark = pytest.mark.spark
 
 TRADE = (f"timestamp_seconds({S} + id % 20) ts", "'AB' pair", "id")
-"""Of 100 such rows, five have each time."""
-ALL = [[n] for n in range(100)]
-MISTAKES = (
-    "ROWS_MERGED",
-    "NEW_JSON_FIELDS",
-    "OPTION_IGNORED",
-    "BLANK_MESSAGES",
-)
+MISTAKES = ("NEW_JSON_FIELDS", "OPTION_IGNORED", "BLANK_MESSAGES")
 
 
 @pytest.fixture
@@ -46,11 +39,6 @@ def warned(spark, spark_log):
         yield so_far
 
 
-@pytest.fixture
-def trades(spark):
-    return spark.range(100, numPartitions=1).selectExpr(*TRADE)
-
-
 def append(rows, options, **more):
     rows.write.format("questdb-sf").mode("append").options(**options | more).save()
 
@@ -71,103 +59,16 @@ def finish(query):
     query.stop()
 
 
-def test_a_further_key_brings_the_replaced_rows_back(server, table, options, trades, warned):
-    append(trades, options, dedup_keys="pair")
-    assert stored(server, table, "id") == ALL[80:]
-    (warning,) = warned()
-    assert "About 80% " in warning
-    server.sql(re.search("ALTER TABLE [^;]+", warning)[0].replace("<column>", "id"))
-    append(trades, options, dedup_keys="pair,id")
-    assert stored(server, table, "id") == ALL
-    assert warned() == [warning]
-
-
-def test_corrections_with_a_version_keep_the_highest(server, table, options, trades, warned):
-    append(trades.sortWithinPartitions(-trades.id), options, dedup_keys="pair", version_column="id")
-    assert stored(server, table, "id") == ALL[80:]
-    assert warned() == []
-
-
-def test_the_cure_for_stored_corrections_names_all_that_must_change(
-    server, table, options, trades, warned, tmp_path
-):
-    options |= {"commit_on": "store", "sf_dir": str(tmp_path), "sender_id": "job"}
-    options |= {"dedup_keys": "pair", "sf_min_free_bytes": "0"}
-    newest_first = trades.sortWithinPartitions(-trades.id)
-    append(newest_first, options)
-    server.assert_rows(table, "id", ALL[:20])
-    (warning,) = warned()
-    removed = warning.partition("undelivered_rows is 0, and remove ")[2]
-    kept = {name: value for name, value in options.items() if name not in removed}
-    append(newest_first, kept, version_column="id")
-    assert stored(server, table, "id") == ALL[80:]
-
-
-@pytest.mark.parametrize("way", ["table_column", "new tables", "catalog", "cut times"])
-def test_equal_keys_are_found_on_each_way(spark, server, table, options, trades, warned, way):
-    if way == "new tables":
-        options["dedup_keys"] = "pair"
-    else:
-        server.sql(
-            f"CREATE TABLE {table} (ts TIMESTAMP, pair SYMBOL, id LONG) TIMESTAMP(ts)"
-            " PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts, pair)"
-        )
-    if way == "catalog":
-        spark.conf.set("spark.sql.catalog.warned", "org.questdbsf.spark.QuestDbCatalog")
-        spark.conf.set("spark.sql.catalog.warned.addr", server.addr)
-        spark.conf.set("spark.sql.catalog.warned.ntz_zone", "Asia/Tokyo")  # for its other tables
-        trades.writeTo(f"warned.{table}").append()
-    elif way == "cut times":
-        fine = trades.selectExpr("unix_micros(ts) * 1000 + id ts", "pair", "id")
-        append(fine, options, timestamp_unit="ns", time_precision="truncate")
-    else:
-        append(trades.selectExpr("*", f"'{table}' t"), options, table=None, table_column="t")
-    (warning,) = warned()
-    assert "About 80% " in warning
-    assert f'ALTER TABLE "{table}" ' in warning
-
-
-def test_rows_that_lose_nothing_draw_no_warning(table, options, trades, warned):
-    nested = ("map(pair, array(1.5)) m", "struct(binary(pair) b, 1e0 d) s")
-    append(trades.selectExpr("ts", *nested), options, dedup_keys="ts", unsupported="json")
-    apart = trades.limit(40).selectExpr("*", f"concat('{table}_', id div 20) t")
-    append(apart, options, dedup_keys="pair", table=None, table_column="t")
-    append(trades, options, table=f"{table}_plain")
-    assert warned() == []
-
-
-@pytest.fixture
-def stream(spark, tmp_path):
+def test_foreach_batch_warns_once(spark, options, warned, tmp_path):
+    options["ntz_zone"] = "Asia/Tokyo"
     feed = Feed(tmp_path / "in", "id LONG")
-    for first in (0, 50):
-        feed.add({"id": n} for n in range(first, first + 50))
-    return feed.stream(spark).selectExpr(*TRADE)
-
-
-def test_a_stream_without_a_key_is_cured_by_exactly_once(
-    server, table, options, stream, warned, tmp_path
-):
-    slots = {"commit_on": "store", "sf_dir": str(tmp_path / "sf"), "sf_min_free_bytes": "64m"}
-    finish(write_stream(stream, tmp_path / "first", options | slots | {"dedup_keys": "pair"}))
-    (warning,) = warned()
-    assert "a new table with exactly_once=on" in warning
-    options |= slots | {"table": f"{table}_new", "exactly_once": "on"}
-    finish(write_stream(stream, tmp_path / "second", options))
-    server.await_count(f"{table}_new", 100)
-    assert stored(server, f"{table}_new", "id") == ALL
-    assert warned() == [warning]
-
-
-@pytest.mark.parametrize(("mode", "count"), [("append", 2), ("update", 1)])
-def test_foreach_batch_warns_once_and_of_keys_not_in_update_mode(
-    options, stream, warned, tmp_path, mode, count
-):
-    options |= {"dedup_keys": "pair", "ntz_zone": "Asia/Tokyo"}
-    writer = stream.writeStream.outputMode(mode).foreachBatch(lambda rows, _: append(rows, options))
+    for number in range(2):
+        feed.add([{"id": number}])
+    writer = feed.stream(spark).selectExpr(*TRADE).writeStream
+    writer.foreachBatch(lambda rows, _: append(rows, options))
     finish(writer.start(checkpointLocation=str(tmp_path / "checkpoint")))
-    assert len(warned()) == count
-    assert "ntz_zone" in warned()[0]
-    assert "exactly_once" not in warned()[-1]
+    (warning,) = warned()
+    assert "ntz_zone" in warning
 
 
 def test_a_renamed_field_is_named_and_then_stored(spark, server, table, options, warned, tmp_path):

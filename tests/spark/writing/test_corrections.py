@@ -115,7 +115,7 @@ def test_a_first_write_takes_one_correction(df, server, case):
     error = refusal(df.write.format("questdb-sf").save, **given)
     assert_refused(error, code, "timestamp")
     assert server.sql("SELECT table_name FROM tables()") == []
-    run_shown(error, df=df, addr=server.addr, table="t")
+    run_shown(error, df=df, addr=server.addr, table="t", timestamp="ts")
     server.assert_rows("t", "id", IDS)
     assert time_of(server) == "ts"
 

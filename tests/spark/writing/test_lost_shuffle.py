@@ -126,10 +126,6 @@ def lose_shuffle_of_second_batch(spark, server, table, work, in_foreach, second,
         pytest.param(True, {"exactly_once": "on"}, id="exactly_once in foreachBatch"),
         pytest.param(True, {}, id="gathered in foreachBatch", marks=NIGHTLY),
         pytest.param(False, {"exactly_once": "on"}, id="exactly_once", marks=NIGHTLY),
-        # With any other version column, the rows go to the driver, and no writer waits for an OK.
-        pytest.param(
-            False, {"version_column": "ts", "dedup_keys": "ts,id"}, id="versions", marks=NIGHTLY
-        ),
     ],
 )
 def test_the_stream_goes_on(spark, server, table, tmp_path, in_foreach, options):

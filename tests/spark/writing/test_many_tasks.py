@@ -143,6 +143,10 @@ def test_batches_without_keys_are_one_transaction_and_need_no_advice(short_job, 
 class Corrections(Job):
     """Two micro-batches whose tasks correct each other. The sink shuffles the second."""
 
+    def __init__(self, spark, server, table, work):
+        super().__init__(spark, server, table, work, batches=2)
+        self.options["allow"] = "ROWS_MERGED"
+
     def frame(self, **_):
         return corrections(self.spark, self.feed.stream(self.spark))
 
@@ -200,7 +204,7 @@ def _outage_with_several_slots(job):
     ],
 )
 def test_a_later_task_corrects_an_earlier_one(spark, server, table, tmp_path, spark_log, way):
-    job = Corrections(spark, server, table, tmp_path, batches=2)
+    job = Corrections(spark, server, table, tmp_path)
     job.create()
     way(job)
     assert_corrected(server, table, 1)

@@ -7,7 +7,6 @@ from collections import Counter
 import pytest
 
 from questdb_sf import dead_letters
-from tests.harness.warning_codes import logged
 from tests.spark.monitoring.test_losses import Sites
 from tests.spark.writing.test_exactly_once import Job
 
@@ -44,12 +43,11 @@ def array_of(*values):
     return json.dumps([{"ts": AT, "v": value, "sf_row_id": "unread"} for value in values])
 
 
-def test_the_rows_of_equal_messages_keep_their_own_ids(job, spark_log):
+def test_the_rows_of_equal_messages_keep_their_own_ids(job):
     job.feed.schema = "a INT, m STRING, b INT"
     job.feed.add({"a": n % 2, "m": array_of(n % 3, 7, 7), "b": -n % 5} for n in range(60))
     job.options |= JSON | {"json_rows": "$"}
     assert_repeatable(job, job.feed.stream(job.spark), 180)
-    assert not logged(spark_log(), "ROWS_MERGED")
 
 
 @pytest.mark.parametrize(

@@ -134,7 +134,7 @@ class Passage:
         numbers = [
             one for one in all_series if one.type in oracle.TEXTS and one.arrow != pa.string()
         ]
-        if numbers and way.passage != "outage":
+        if numbers:
             options["column_types"] = ", ".join(f"{one.column} {one.type}" for one in numbers)
         columns = _frame_columns(rows)
         if way.entry == "json":
