@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from questdb_sf import dead_letters
+
 if TYPE_CHECKING:
     from integration.proofs.mistakes.stories import Scene
 
@@ -102,6 +104,38 @@ def _one_ticker_at_a_time(scene: Scene) -> str:
     return str(caught.value)
 
 
+def _unnamed_columns(scene: Scene) -> str:
+    spark = _session(scene)
+    spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+    scene.sql("DROP TABLE {}")
+    spark.sql(f"CREATE TABLE {scene.name} (ts TIMESTAMP, v BIGINT) PARTITIONED BY (k INT)")
+
+    def row(key: int, day: int) -> str:
+        return f"SELECT TIMESTAMP '2026-01-0{day} 12:00:00Z' ts, {day}L v, {key} k"
+
+    spark.sql(f"INSERT INTO {scene.name} {row(1, 1)} UNION ALL {row(2, 1)}")
+    with pytest.raises(Exception, match=r"partition_columns=k, .* PARTITION \(`k`\)") as caught:
+        spark.sql(f"INSERT OVERWRITE {scene.name} {row(1, 2)}")
+    spark.sql(f"INSERT OVERWRITE {scene.name} PARTITION (`k`) {row(1, 2)}")
+    scene.assert_days(1, 2)
+    spark.sql(row(1, 3)).writeTo(scene.name).option("partition_columns", "k").overwritePartitions()
+    scene.assert_days(1, 3)
+    return str(caught.value)
+
+
+def _invalid_input(scene: Scene) -> str:
+    letters = scene.work / f"letters_{scene.table}"
+    options = {"on_row_error": "dead_letter", "dead_letter_dir": str(letters)}
+    rows = scene.rows(2, value=5)
+    with pytest.raises(Exception, match="no row of its input is valid") as caught:
+        scene.reload(rows.selectExpr("timestamp(NULL) ts", "id", "v"), **options)
+    scene.assert_days(2, 2, 2, 2, 2, 2)
+    assert dead_letters.find(letters), "no record has the reason"
+    scene.reload(rows, **options)
+    scene.assert_days(10)
+    return str(caught.value)
+
+
 def _append_by_date(scene: Scene) -> str:
     scene.sql("DROP TABLE {}")
     rows = scene.rows(1, 2).selectExpr("to_date(ts) ts", "v")
@@ -134,6 +168,8 @@ ALL: dict[str, Callable[[Scene], str]] = {
     "a dynamic overwrite by a guessed column": _guessed_column,
     "a dynamic overwrite of UTC days": _utc_days,
     "Hive's overwrite of one ticker": _one_ticker_at_a_time,
+    "a dynamic overwrite that does not name its columns": _unnamed_columns,
+    "an overwrite without a valid row": _invalid_input,
     "partitionBy in a second append": _append_by_date,
     "overwriteSchema without a column": _other_schema,
 }

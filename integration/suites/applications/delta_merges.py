@@ -115,6 +115,13 @@ def main(seed: str, count: str, folder: str) -> None:
     spark = delta.session({}, catalog={"addr": os.environ["QUESTDB_ADDR"]})
     draw = random.Random(seed)
     endings = [compare(spark, number, *case(draw), folder) for number in range(int(count))]
+    stored = _values([_row(draw, hour, "'a'", hour) for hour in range(4)])
+    source = _values([_row(draw, hour, "'a'", 9) for hour in (1, 2, 5)])
+    reload = (
+        f"MERGE INTO {{}} t USING ({source}) s ON FALSE WHEN NOT MATCHED THEN INSERT *"
+        " WHEN NOT MATCHED BY SOURCE AND t.id > 0 THEN DELETE"
+    )
+    assert compare(spark, int(count), stored, reload, folder) == "equal"
     print(json.dumps(Counter(endings)))
 
 

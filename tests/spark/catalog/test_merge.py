@@ -102,6 +102,24 @@ def test_deletes_by_a_join_count_each_row_once(spark, server, table):
 
 
 @pytest.mark.oldest_spark
+def test_a_deleted_key_may_be_inserted_again(spark, server, table):
+    target = Target(spark, server, table)
+    server.sql(f"INSERT INTO {table} VALUES ('2026-01-05T12', NULL, 3)")
+    reload = "ON FALSE WHEN NOT MATCHED THEN INSERT * WHEN NOT MATCHED BY SOURCE"
+    rows = f"({NOON}, NULL, 5), ({NOON}, 'c', 6)"
+    statement = target.merge(rows, f"{reload} AND n > 1 THEN DELETE")
+    assert tuple(spark.sql(statement).first()) == (4, 0, 2, 2)
+    before = target.transactions()
+    assert tuple(spark.sql(statement).first()) == (4, 0, 2, 2)
+    assert target.transactions() == before + 1
+    assert target.rows() == [[None, 5], ["a", 1], ["c", 6]]
+    twice = target.merge(f"({NOON}, 'a', 7), ({NOON}, 'a', 8)", f"{reload} THEN DELETE")
+    target.assert_rejected(twice, "4 rows have only 3 different")
+    updated = f"{reload} AND n = 1 THEN UPDATE SET n = 0 WHEN NOT MATCHED BY SOURCE THEN DELETE"
+    target.assert_rejected(target.merge(f"({NOON}, 'a', 7)", updated), "row that is updated")
+
+
+@pytest.mark.oldest_spark
 def test_each_rejection_changes_nothing(spark, server, table):
     target = Target(spark, server, table, ", flag BOOLEAN", ", true", mergeSchema="true")
     update, row = f"UPDATE {target.name} SET", f"({NOON}, 'a', 5)"
@@ -177,6 +195,14 @@ def test_a_value_that_spark_reads_inexactly_is_not_written_back(spark, server, t
     value = ", '2026-01-05T12:00:00.000000001'"
     target = Target(spark, server, table, ", ns TIMESTAMP_NS", value, nanos="truncate")
     target.assert_rejected(f"UPDATE {target.name} SET n = 0", "alter column 'ns'")
+    # An insert that has the value of the row which it replaces must not hide that.
+    server.sql(f"INSERT INTO {table} VALUES ('2026-01-05T12', 'c', 3, '2026-01-05T12')")
+    clauses = (
+        "ON FALSE WHEN NOT MATCHED THEN INSERT (ts, k, ns) VALUES (s.ts, s.k, s.ts)"
+        " WHEN NOT MATCHED BY SOURCE AND k = 'a' THEN UPDATE SET n = 0"
+        " WHEN NOT MATCHED BY SOURCE AND k = 'c' THEN DELETE"
+    )
+    target.assert_rejected(target.merge(f"({NOON}, 'c', 0)", clauses), "alter column 'ns'")
 
 
 @pytest.mark.oldest_spark

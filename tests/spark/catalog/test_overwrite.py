@@ -263,3 +263,6 @@ def test_dead_letters_name_the_table(spark: Any, server: ServerProcess, tmp_path
     (letter,) = dead_letters.find(tmp_path)
     assert list(letter.tables) == ["ow_letters"]
     assert "staging" not in letter.file.read_text()
+    with pytest.raises(Exception, match=r"VALUE_INVALID.*no row of its input is valid"):
+        overwrite(server, "ow_letters", spark.range(7, 9), "'bad' AS u", **options)
+    server.assert_rows("ow_letters", "id", [[6]])

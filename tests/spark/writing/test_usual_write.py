@@ -110,17 +110,24 @@ def test_a_dynamic_overwrite_replaces_its_combinations(spark, server, table, nam
         quotes(spark, *NEW).drop("k").write.insertInto(name, overwrite=True)
 
 
-def test_partitions_without_the_time_never_lose_another_day(spark, name):
-    def save(*rows, **more):
-        writer = quotes(spark, *rows).drop("day").write.option("partitionOverwriteMode", "dynamic")
-        writer.saveAsTable(name, mode="overwrite", partitionBy="k", **more)
+@pytest.mark.oldest_spark
+def test_only_named_partitions_without_the_time_lose_other_days(spark, server, table, name):
+    def writer(*rows):
+        return quotes(spark, *rows).drop("day").write.mode("overwrite")
 
-    save(*OLD)
-    save(*OLD)
+    spark.conf.set(MODE, "dynamic")
+    writer(*OLD).saveAsTable(name, partitionBy="k")
     with pytest.raises(Exception, match=r"KEEPS_DAYS.* keep 2 old rows"):
-        save(*NEW)
-    save(*NEW, allow="DYNAMIC_OVERWRITE_KEEPS_DAYS")
+        writer(*NEW).saveAsTable(name)
+    writer(*NEW).saveAsTable(name, partitionBy="k", allow="DYNAMIC_OVERWRITE_KEEPS_DAYS")
     assert values(spark, name) == [2, 3, 5, 10, 40]
+    writer(("'A'", 7, 11)).saveAsTable(name, partitionBy="k")
+    assert values(spark, name) == [3, 5, 11, 40]
+    writer(("NULL", 7, 12)).save(table, "questdb-sf", partitionBy="k", addr=server.addr)
+    assert values(spark, name) == [3, 11, 12, 40]
+    row = "SELECT TIMESTAMP '2026-01-08', 13, 'A'"
+    spark.sql(f"INSERT OVERWRITE {name} PARTITION (K) (ts, v, k) {row}")
+    assert values(spark, name) == [3, 12, 13, 40]
 
 
 def test_a_table_without_that_partitioning_is_rejected(spark, server, table, name):

@@ -219,7 +219,9 @@ public enum ErrorCode {
       "A dynamic overwrite would replace several days of a week, month or year by which the table"
           + " is partitioned, and keep old rows of its other days. Or it would keep other days of a"
           + " partition, in a table whose partition columns omit its timestamp.",
-      "Name the time range in `replaceWhere`. With `allow`, the other days keep their rows."),
+      "Name the time range in `replaceWhere`. If no partition column is a date or a timestamp,"
+          + " name those columns in the write instead, as with `partitionBy`. With `allow`, the"
+          + " other days keep their rows."),
 
   VIEW_HISTORY_LOST(
       "A view could follow a statement only by losing its results for rows that have"

@@ -108,17 +108,43 @@ class CountingTest extends WithMeters {
   }
 
   @ParameterizedTest
-  @CsvSource({"swap, true", "range, true", "rewrite, true", "dynamic, false", "atomic, false"})
-  void blankInputRemovesNoRow(String kind, boolean fails) throws Throwable {
+  @CsvSource({
+    "swap,    0, 0, 0, true,  all messages of its input are blank",
+    "range,   0, 0, 0, true,  all messages of its input are blank",
+    "rewrite, 0, 0, 0, true,  all messages of its input are blank",
+    "swap,    0, 2, 0, false, no row of its input is valid",
+    "range,   2, 0, 0, false, no row of its input is valid",
+    "rewrite, 0, 0, 2, false, older than the table's TTL",
+    "dynamic, 1, 1, 1, true,",
+    "atomic,  1, 1, 1, true,"
+  })
+  void inputWithoutAValidRowRemovesNoRow(
+      String kind, long dropped, long invalid, long expired, boolean wasBlank, String reason)
+      throws Throwable {
     open(kind, KEYS);
-    Executable blank = () -> write.commit(new Committed(List.of(0L), 0, 0, 0, false, true));
-    if (fails) {
-      assertRefused("all messages of its input are blank", blank);
+    var skipped = new Committed.Skipped(invalid, expired, wasBlank);
+    Executable commit =
+        () -> write.commit(new Committed(List.of(0L), dropped, 0, dropped, false, skipped));
+    if (reason != null) {
+      assertRefused(reason, commit);
     } else {
-      blank.execute();
+      commit.execute();
     }
     write.close();
     assertSum(120);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void anEmptyInputOrOneValidRowReplacesTheRows(int valid) throws Exception {
+    open("range", KEYS);
+    if (valid > 0) {
+      stage("2026-01-12", valid);
+    }
+    var skipped = new Committed.Skipped(/* invalid= */ 5L * valid, 0, false);
+    write.commit(new Committed(List.of(0L), valid, 0, 0, false, skipped));
+    write.close();
+    assertSum(96 + valid);
   }
 
   @ParameterizedTest

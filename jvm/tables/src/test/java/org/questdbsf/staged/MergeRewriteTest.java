@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.SqlGateway.Answer;
 import org.questdbsf.server.TimeRanges;
@@ -28,6 +29,9 @@ class MergeRewriteTest extends WithMeters {
   private static final String DELETED = "'2026-01-12T05', 'b', null, null";
   private static final long MERGED = ALL + 4 + 20 - 100;
 
+  /** Whether the first new row is no update, but an insert with the keys of a deleted row. */
+  private boolean reinserts;
+
   private DrivenWrite reading() throws InterruptedException {
     DrivenWrite write = prepared(new Replaced.None());
     write.prepared().beginMerge();
@@ -39,9 +43,10 @@ class MergeRewriteTest extends WithMeters {
   private void merge(DrivenWrite write, List<String> newRows, String... deleted)
       throws InterruptedException {
     try {
-      int updates = newRows.size() / 2;
-      RowMerge.Deletes deletes = new RowMerge.Deletes(deleted.length, /* tasks= */ 1);
-      write.prepared().expect(new RowMerge("MERGE", updates, updates, deletes, Map.of()));
+      int updates = reinserts ? 0 : newRows.size() / 2;
+      int inserts = newRows.size() - updates;
+      var deletes = new RowMerge.Deletes(deleted.length, /* tasks= */ 1, reinserts ? 1 : 0);
+      write.prepared().expect(new RowMerge("MERGE", updates, inserts, deletes, Map.of()));
       write.chooseNumbering(List.of("k", "v", "note"), false);
       write.open();
       stage(write, 7, newRows);
@@ -133,7 +138,22 @@ class MergeRewriteTest extends WithMeters {
   }
 
   @Test
-  void afterAFailedInsertTheNextWriteFinishesTheWholeStatement() throws Exception {
+  void anInsertMayReplaceOnlyADeletedRow() throws Exception {
+    reinserts = true;
+    createMeters(KEYS);
+    List<String> newRows = List.of(NEW_ROWS.get(0), "'2026-01-14T05', 'a', 20, 'inserted'");
+    assertEnds(
+        ErrorCode.SPARK_UNSUPPORTED,
+        TargetState.UNCHANGED,
+        "replace 1 stored rows",
+        () -> merge(reading(), newRows, DELETED));
+    assertSum(ALL);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void afterAFailedInsertTheNextWriteFinishesTheWholeStatement(boolean reinserts) throws Exception {
+    this.reinserts = reinserts;
     createMeters(KEYS);
     gateway.answer(INSERT + " INTO \"" + table + '"', new Answer(504, "timed out"));
     assertEnds(

@@ -8,6 +8,7 @@ import static org.questdbsf.error.ErrorCode.VIEW_HISTORY_LOST;
 import static org.questdbsf.error.ErrorCode.VIEW_LEFT_STALE;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -94,6 +95,17 @@ class ValidViewsTest extends WithDays {
     assertRejected(VIEW_HISTORY_LOST, "no longer produce", () -> prepared(always).delete());
     prepared(new Replaced.Matching(THIRD, customer)).delete();
     assertEquals(List.of(1120L, List.of()), List.of(sumOf("_v"), warnings));
+  }
+
+  @Test
+  void aDynamicOverwriteOfAllDaysOfAValueKeepsTheHistory() throws Exception {
+    sql("INSERT INTO {} VALUES ('2026-01-14', 'b', 1000, '')");
+    partitionBy(List.of("k"));
+    createView("_v", "", "SELECT ts, sum(v) v FROM {} SAMPLE BY 1d");
+    sql("ALTER TABLE {} SET TTL 3 DAYS");
+    Replaced.Touched mode = new Replaced.Touched(ZoneOffset.UTC, Replaced.Column.NAMED);
+    commit(prepared(mode.naming(List.of("k"))), "2026-01-13", 1, "b", 5);
+    assertEquals(List.of(101L, 125L, List.of()), List.of(sumOf(""), sumOf("_v"), warnings));
   }
 
   @Test

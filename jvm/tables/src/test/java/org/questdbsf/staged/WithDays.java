@@ -25,6 +25,9 @@ import org.questdbsf.error.WarningCode;
 import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.Warnings;
 import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.Partitioning;
+import org.questdbsf.metadata.RecordedPartitioning;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.server.TimeRanges;
 import org.questdbsf.staged.request.Replaced;
@@ -72,6 +75,14 @@ abstract class WithDays extends WithTestServer {
     sql(
         "INSERT INTO {} SELECT timestamp_sequence('2026-01-10', 3600000000L), 'a', 1, 'old' FROM"
             + " long_sequence(120)");
+  }
+
+  /** Records the columns by which a dynamic overwrite replaces rows. */
+  void partitionBy(List<String> columns) {
+    ServerTables tables =
+        new ServerTables(gateway.client("", EngineContext.shared()), List.of(gateway.endpoint()));
+    RecordedPartitioning.record(
+        tables, tables.describe(table).orElseThrow(), new Partitioning(columns));
   }
 
   /** Creates a view whose column v has the table's sum. */

@@ -304,7 +304,7 @@ public final class CatalogTable
   private Replaced withMode(Replaced asked, LogicalWriteInfo info, WritePlan plan) {
     SfOptions ofWrite = options.forWrite(table.name(), info.options(), false);
     boolean byMode = OverwriteMode.isDynamicSession() && plan.byName() != Answer.YES; // not writeTo
-    if (asked != null && ofWrite.isSet(SfOption.REPLACE_WHERE)) {
+    if (ofWrite.isSet(SfOption.REPLACE_WHERE)) {
       if (asked instanceof Replaced.All || (asked instanceof Replaced.Touched && byMode)) {
         return OverwriteMode.where(ofWrite, read);
       }
@@ -314,15 +314,15 @@ public final class CatalogTable
                   + " Remove the option, and put the whole condition in overwrite(condition).")
               .formatted(table.name()));
     }
-    if (asked != null && partitions.hasOtherColumns() && PartitionClause.isInWriteTo(this)) {
-      partitions.checkClause(
-          !OverwriteMode.isStated(ofWrite) && PartitionClause.lacksValueInWriteTo(this));
+    PartitionClause clause = PartitionClause.ofWriteTo(this);
+    if (clause.exists() && partitions.hasOtherColumns()) {
+      partitions.checkClause(!OverwriteMode.isStated(ofWrite) && clause.lacksValue());
     }
     if (asked instanceof Replaced.All) {
       boolean unseen =
           TableProperties.hasUnseenPartitions(table)
               || (partitions.hasOtherColumns() && partitions.declared().length == 0);
-      return withClause(OverwriteMode.of(ofWrite, byMode && unseen), ofWrite);
+      return withClause(OverwriteMode.of(ofWrite, byMode && unseen), clause, ofWrite);
     }
     if (!(asked instanceof Replaced.Touched)) {
       return asked;
@@ -331,15 +331,18 @@ public final class CatalogTable
         byMode && plan.byName() == Answer.NO
             ? OverwriteMode.of(ofWrite, true)
             : OverwriteMode.dynamic(ofWrite),
+        clause,
         ofWrite);
   }
 
-  /** A PARTITION clause without a value names the column of days, and suggests the dynamic mode. */
-  private Replaced withClause(Replaced rows, SfOptions ofWrite) {
-    if (!PartitionClause.isInWriteTo(this)) {
+  /**
+   * A PARTITION clause names the partition columns. Without a value, it suggests the dynamic mode.
+   */
+  private static Replaced withClause(Replaced rows, PartitionClause clause, SfOptions ofWrite) {
+    if (!clause.exists()) {
       return rows;
     } else if (rows instanceof Replaced.Touched days) {
-      return days.by(Replaced.Column.NAMED);
+      return days.by(Replaced.Column.NAMED).naming(clause.columns());
     }
     return OverwriteMode.isStated(ofWrite) ? rows : new Replaced.All(Optional.of(Sessions.zone()));
   }
@@ -355,7 +358,7 @@ public final class CatalogTable
               info.queryId(),
               rows,
               plan,
-              withMode(replaced, info, plan))
+              replaced == null ? null : withMode(replaced, info, plan))
           .loadedAt(read.loadedAt());
     }
     StructType rows = insertion().byName(info.schema());

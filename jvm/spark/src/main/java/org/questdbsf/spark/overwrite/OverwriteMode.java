@@ -83,8 +83,13 @@ public final class OverwriteMode {
     }
     RowPlan.ColumnPlan time = settings.plan().designated();
     Optional<ZoneId> own = time == null ? Optional.empty() : ownZone(time, settings);
-    if (own.isPresent() && replaced instanceof Replaced.Touched touched) {
-      return touched.in(own.get());
+    if (replaced instanceof Replaced.Touched touched) {
+      // The settings have the names that the columns get in the table.
+      Replaced.Touched named =
+          options.isOwn(SfOption.PARTITION_COLUMNS)
+              ? touched.naming(settings.options().list(SfOption.PARTITION_COLUMNS))
+              : touched;
+      return own.map(named::in).orElse(named);
     }
     if (replaced instanceof Replaced.All all) {
       return new Replaced.All(all.meantDays().map(own::orElse));

@@ -28,14 +28,14 @@ import org.questdbsf.staged.rows.Staging;
 /**
  * Commits a MERGE or an UPDATE as one upsert of its staged rows. The server matches rows by their
  * deduplication keys, and the statement by its own condition. So the upsert runs only if the staged
- * keys are distinct, and the stored rows with those keys are exactly as many as the updates.
+ * keys are distinct, and the stored rows with those keys are exactly as many as it has matched.
  *
  * <p>The claim is that of a replacement which never begins. It keeps other staged writes out
  * between the checks and the upsert, and leaves nothing to recover. An upsert that may have run is
  * never repeated.
  *
- * <p>A statement that deletes rows passes the same checks, and ends in a {@link MergeRewrite}. An
- * instance serves one call of {@link #run}.
+ * <p>A statement that deletes a key without inserting it again passes the same checks, and ends in
+ * a {@link MergeRewrite}. An instance serves one call of {@link #run}.
  */
 public final class MergeCommit {
   private final CommitContext context;
@@ -138,8 +138,8 @@ public final class MergeCommit {
           "Deduplicate the source, so that it has one row for each key and for each matched row,"
               + " for example with dropDuplicates. If the table itself has duplicates, overwrite"
               + " their time range first."
-              + (merge.inserts() > 0 && merge.oldRows() > 0
-                  ? " If an insert has the keys of a row that is updated or deleted, as when it"
+              + (merge.inserts() > 0 && merge.updates() > 0
+                  ? " If an insert has the keys of a row that is updated, as when it"
                       + " opens a version at the time of the one that it closes, give it a later"
                       + " timestamp."
                   : ""));

@@ -128,7 +128,7 @@ final class MergeUpsert {
   private Outcome confirm(Start start, boolean guardedWal) {
     try {
       Interference others =
-          start.window.afterUpsert(times, start.rows, merge.rows(), merge.updates());
+          start.window.afterUpsert(times, start.rows, merge.rows(), merge.oldRows());
       copy.requireNoneMissing(RowSet.of(times), db.counts().count(table, times));
       // Old rows stand in the place of lost ones, so the table's count cannot show these losses.
       copy.rows().requireAllStillStaged(db, table);

@@ -141,8 +141,14 @@ final class OverwriteCommit {
       return carryOut(fill);
     }
     staging.checks(rows).requireWithin(removed); // proves that the server compares the values
-    Decision decision = lockAndPlan(removed, freshIds, /* isLikeTarget= */ false);
-    written.check(decision.locked().oldRowCount());
+    LockedTimes locked = LockedTimes.take(context, removed, rows);
+    RowSet changed = removed.within(written.changedTimes(removed, staging.span()));
+    Decision decision =
+        plan(
+            new LockedTimes(locked.claim(), changed, locked.oldRowCount()),
+            freshIds,
+            /* isLikeTarget= */ false);
+    written.check(locked.oldRowCount());
     return carryOut(decision);
   }
 
@@ -175,15 +181,25 @@ final class OverwriteCommit {
   /** Locks the ranges first, so that no other staged write changes what the plan is chosen from. */
   private Decision lockAndPlan(RowSet removed, FreshIds freshIds, boolean isLikeTarget)
       throws SqlFailure, InterruptedException {
-    wholeTimes = removed.wholeTimes();
-    Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
-    addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
     if (removed.times().isEmpty()) {
       return new Decision(
-          Plan.of(aim, facts), /* locked= */ null, /* upsert= */ null, /* rewrite= */ null);
+          Plan.of(aim, newRowFacts()), /* locked= */ null, /* upsert= */ null, /* rewrite= */ null);
     }
-    LockedTimes locked = LockedTimes.take(context, removed, rows);
+    return plan(LockedTimes.take(context, removed, rows), freshIds, isLikeTarget);
+  }
+
+  private Set<Plan.Fact> newRowFacts() {
+    Set<Plan.Fact> facts = EnumSet.noneOf(Plan.Fact.class);
+    addIf(facts, Plan.Fact.HAS_NEW_ROWS, rows.count() > 0);
+    return facts;
+  }
+
+  private Decision plan(LockedTimes locked, FreshIds freshIds, boolean isLikeTarget)
+      throws SqlFailure, InterruptedException {
+    RowSet removed = locked.rows();
+    wholeTimes = removed.wholeTimes();
     staging.requireInputToRemove(locked.oldRowCount());
+    Set<Plan.Fact> facts = newRowFacts();
     context.steps().accept("comparing the new rows with the table");
     staging.checks(rows).requireOtherRowsKeepKeys(removed);
     boolean hasOldRows = locked.oldRowCount() > 0;

@@ -165,7 +165,12 @@ public final class DayRules {
   }
 
   private String quotedColumn() {
-    return "`" + table.designated().orElseThrow().replace("`", "``") + "`";
+    return inSpark(table.designated().orElseThrow());
+  }
+
+  /** A column's name in Spark's SQL. */
+  static String inSpark(String column) {
+    return "`" + column.replace("`", "``") + "`";
   }
 
   /**

@@ -22,7 +22,8 @@ import org.questdbsf.server.RowFilter;
  */
 record PartitionValues(TableDescription table, List<String> columns) {
   private static final String TEXTS = "SYMBOL|VARCHAR|STRING";
-  private static final String INTEGERS = "BYTE|SHORT|INT|LONG|DATE|TIMESTAMP(_NS)?";
+  private static final String TIMES = "DATE|TIMESTAMP(_NS)?";
+  private static final String INTEGERS = "BYTE|SHORT|INT|LONG|" + TIMES;
   private static final String PRINTABLE = "BOOLEAN|UUID|DECIMAL.*";
 
   /** The columns whose values a server cannot compare exactly. */
@@ -30,6 +31,11 @@ record PartitionValues(TableDescription table, List<String> columns) {
     return columns.stream()
         .filter(column -> !typeOf(column).matches(String.join("|", TEXTS, INTEGERS, PRINTABLE)))
         .toList();
+  }
+
+  /** Whether a column holds dates or timestamps. */
+  boolean includeTime() {
+    return columns.stream().anyMatch(column -> typeOf(column).matches(TIMES));
   }
 
   /** The select list for a table with the alias {@code s}. */

@@ -1,9 +1,13 @@
 package org.questdbsf.staged.request;
 
 import java.time.ZoneId;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import org.questdbsf.error.Allowed;
 import org.questdbsf.metadata.Partitioning;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.server.RowFilter;
 import org.questdbsf.server.RowSet;
 import org.questdbsf.server.TimeRanges;
@@ -38,12 +42,18 @@ public sealed interface Replaced {
    * @param allowed the {@link DayRules} that the user has lifted
    * @param partitioning what the table has recorded, once the write is prepared; see {@link
    *     WrittenPartitions}
+   * @param named the partition columns that the write itself names, folded
    */
   record Touched(
-      ZoneId zone, Column column, boolean hasOwnZone, Allowed allowed, Partitioning partitioning)
+      ZoneId zone,
+      Column column,
+      boolean hasOwnZone,
+      Allowed allowed,
+      Partitioning partitioning,
+      Set<String> named)
       implements Replaced {
     public Touched(ZoneId zone, Column column, boolean hasOwnZone, Allowed allowed) {
-      this(zone, column, hasOwnZone, allowed, Partitioning.NONE);
+      this(zone, column, hasOwnZone, allowed, Partitioning.NONE, Set.of());
     }
 
     /** Whether only the days of the new rows decide which rows go. */
@@ -57,15 +67,22 @@ public sealed interface Replaced {
 
     /** For a column whose dates or local times are stored in this zone. */
     public Touched in(ZoneId ownZone) {
-      return new Touched(ownZone, column, /* hasOwnZone= */ true, allowed, partitioning);
+      return new Touched(ownZone, column, /* hasOwnZone= */ true, allowed, partitioning, named);
     }
 
     public Touched by(Column chosen) {
-      return new Touched(zone, chosen, hasOwnZone, allowed, partitioning);
+      return new Touched(zone, chosen, hasOwnZone, allowed, partitioning, named);
+    }
+
+    /** For a write that also names these partition columns. */
+    public Touched naming(Collection<String> columns) {
+      Set<String> all = new HashSet<>(named);
+      columns.forEach(name -> all.add(Names.fold(name)));
+      return new Touched(zone, column, hasOwnZone, allowed, partitioning, Set.copyOf(all));
     }
 
     Touched by(Partitioning recorded) {
-      return new Touched(zone, column, hasOwnZone, allowed, recorded);
+      return new Touched(zone, column, hasOwnZone, allowed, recorded, named);
     }
   }
 

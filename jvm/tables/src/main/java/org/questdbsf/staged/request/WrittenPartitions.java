@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Partitioning;
@@ -22,11 +24,14 @@ import org.questdbsf.server.TimeRanges;
  * those of each combination that has a new row. Ticker A on Monday and ticker B on Tuesday leave
  * A's Tuesday alone.
  *
- * <p>The day is a part of the combination, unless the server fills the timestamp. If the partition
- * columns omit the time, Spark would also delete a combination's other days. The write is then
- * rejected if there are any.
+ * <p>If the partition columns omit the designated timestamp, Spark also deletes a combination's
+ * other days. So does a write whose timestamps the server fills, or that names those columns itself
+ * while none of them is a time. Any other write may mean only its own days, so it is rejected if
+ * there are others. With {@code allow}, a write that has its own timestamps keeps them.
  */
 public final class WrittenPartitions {
+  private static final ErrorCode KEEPS_DAYS = ErrorCode.DYNAMIC_OVERWRITE_KEEPS_DAYS;
+
   private static final int MAX_PARTITIONS = 200_000;
 
   /** A statement of at most 1 MiB may have the filter twice, with three bytes for a character. */
@@ -59,7 +64,7 @@ public final class WrittenPartitions {
     TableDescription table = days.table();
     StagingSql db = days.db();
     this.values = valuesOf(table, mode.partitioning());
-    this.byDays = mode.partitioning().includesTime() || !timedByServer;
+    this.byDays = mode.partitioning().includesTime() || !(timedByServer || meansAllDays());
     String time = StagingSql.statement("s.%s", table.designated().orElseThrow());
     String period =
         byDays
@@ -82,6 +87,12 @@ public final class WrittenPartitions {
             .computeIfAbsent(
                 byDays ? days.times(outline) : TimeRanges.all(), any -> new ArrayList<>())
             .add(combination));
+  }
+
+  private boolean meansAllDays() {
+    return mode.named().equals(Set.copyOf(mode.partitioning().columns()))
+        && !values.includeTime()
+        && !mode.allowed().lifts(KEEPS_DAYS);
   }
 
   private static PartitionValues valuesOf(TableDescription table, Partitioning partitioning) {
@@ -148,6 +159,24 @@ public final class WrittenPartitions {
     return byDays ? days.times(outline) : TimeRanges.all();
   }
 
+  /**
+   * The part of the {@link #rows}' times that the write changes. A view's history of other times is
+   * then no obstacle. Call this under the write's lock.
+   *
+   * @param added from the first new row to the last
+   */
+  public TimeRanges changedTimes(RowSet rows, TimeRanges added)
+      throws SqlFailure, InterruptedException {
+    if (byDays) {
+      return rows.times();
+    }
+    List<Instant> ends = new ArrayList<>(List.of(added.start(), added.end().minusNanos(1)));
+    new Partitions(days.db(), days.table())
+        .spansOf(rows)
+        .forEach(old -> ends.addAll(List.of(old.first(), old.last())));
+    return days.times(ends).hull();
+  }
+
   /** The error for a write without {@link #rows} whose {@link #times} have old rows. */
   public Obstacle tooMany() {
     return Obstacle.of(
@@ -163,8 +192,7 @@ public final class WrittenPartitions {
    * @param removed how many of the {@link #rows} the table has
    */
   public void check(long removed) throws SqlFailure, InterruptedException {
-    ErrorCode code = ErrorCode.DYNAMIC_OVERWRITE_KEEPS_DAYS;
-    if (byDays && (mode.partitioning().includesTime() || mode.allowed().lifts(code))) {
+    if (byDays && (mode.partitioning().includesTime() || mode.allowed().lifts(KEEPS_DAYS))) {
       for (Map.Entry<TimeRanges, List<List<Object>>> group : groups.entrySet()) {
         List<Instant> outline =
             group.getValue().stream().map(outlines::get).flatMap(List::stream).sorted().toList();
@@ -177,17 +205,26 @@ public final class WrittenPartitions {
       long kept = days.db().counts().count(days.table(), atAnyTime) - removed;
       if (kept > 0) {
         throw Obstacle.of(
-                code,
+                KEEPS_DAYS,
                 "The dynamic overwrite of table '%s' would keep %s old rows that have the new rows' values of %s, on days that get no such rows. Its partition columns omit its timestamp '%s', so Spark would delete them"
                     .formatted(
                         days.table().name(),
                         kept,
                         values.columns(),
                         days.table().designated().orElseThrow()))
-            .advising(
-                "To keep those rows, set allow=%s. To delete them, use replaceWhere instead of the dynamic mode, and name the values of %s to replace."
-                    .formatted(code, values.columns()));
+            .advising("%s To keep them, set allow=%s.".formatted(howToDelete(), KEEPS_DAYS));
       }
     }
+  }
+
+  private String howToDelete() {
+    if (values.includeTime()) {
+      return "To delete them, use replaceWhere instead of the dynamic mode, and name the values of %s to replace."
+          .formatted(values.columns());
+    }
+    return "To delete them, name the partition columns in this write: set the option partition_columns=%s, as partitionBy does, or in SQL add PARTITION (%s) after the table's name."
+        .formatted(
+            String.join(",", values.columns()),
+            values.columns().stream().map(DayRules::inSpark).collect(Collectors.joining(", ")));
   }
 }

@@ -92,8 +92,8 @@ public final class Staging {
   /** How many valid rows {@link #awaitRows} has removed for their age. */
   private long expiredRows;
 
-  /** See {@link Committed#wasBlank}. Set by {@link #awaitRows}. */
-  private boolean inputWasBlank;
+  /** The totals of the tasks if they have staged no row, and otherwise none. */
+  private Committed withoutRows = Committed.NONE;
 
   /** Null if the last of several rows with equal keys may win. */
   private EqualKeys equalKeys;
@@ -214,7 +214,7 @@ public final class Staging {
     rowsByAttempt = found.rows();
     NewRows rows = validRows(sent, committed, found);
     requireCountMatches(sent, rows.count());
-    inputWasBlank = sent.wasBlank();
+    withoutRows = rows.count() == 0 ? sent : Committed.NONE;
     if (equalKeys != null) {
       equalKeys.checkMerged(asCreated, sent.rows() - sent.dropped() - rows.count());
     }
@@ -347,15 +347,35 @@ public final class Staging {
         .toList();
   }
 
-  /** Rejects a write that would remove so many old rows, if its input was wholly blank. */
+  /**
+   * Rejects a write that would remove so many old rows, if it has had input but could use none of
+   * it. An empty input may remove them, as in Delta Lake.
+   */
   public void requireInputToRemove(long oldRows) {
-    if (inputWasBlank && oldRows > 0) {
-      throw Obstacle.of(
-              ErrorCode.VALUE_INVALID,
-              "all messages of its input are blank, so it would remove %s and write none"
-                  .formatted(oldRows == 1 ? "a row" : oldRows + " rows"))
+    if (oldRows == 0) {
+      return;
+    }
+    Committed.Skipped skipped = withoutRows.skipped();
+    long invalid = skipped.invalid() + withoutRows.dropped();
+    if (invalid > 0) {
+      throw removesOnly(oldRows, "no row of its input is valid")
+          .advising(
+              "Correct the input, and run the write again. The records in dead_letter_dir have the"
+                  + " reasons.");
+    } else if (skipped.expired() > 0) {
+      throw removesOnly(oldRows, "all rows of its input are older than the table's TTL allows")
+          .advising("Correct the timestamps of the input.");
+    } else if (skipped.wasBlank()) {
+      throw removesOnly(oldRows, "all messages of its input are blank")
           .advising("Check the export or the feed that fills json_column.");
     }
+  }
+
+  private static Obstacle removesOnly(long oldRows, String why) {
+    return Obstacle.of(
+        ErrorCode.VALUE_INVALID,
+        "%s, so the overwrite would remove %s and write none"
+            .formatted(why, oldRows == 1 ? "a row" : oldRows + " rows"));
   }
 
   /** Makes an append fail if it would erase one of these values. */

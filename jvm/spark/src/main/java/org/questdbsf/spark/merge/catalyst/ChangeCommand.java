@@ -70,7 +70,8 @@ final class ChangeCommand {
     @Override
     public String[] executeCommand(String text, CaseInsensitiveStringMap options) {
       RowMerge done = change.get();
-      return Stream.of(done.rows(), done.updates(), done.deletes().rows(), done.inserts())
+      long deleted = done.deletes().total();
+      return Stream.of(done.newRows() + deleted, done.updates(), deleted, done.inserts())
           .limit(columns.size())
           .map(String::valueOf)
           .toArray(String[]::new);

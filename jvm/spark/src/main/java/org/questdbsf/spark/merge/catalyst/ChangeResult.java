@@ -7,16 +7,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.Alias;
+import org.apache.spark.sql.catalyst.expressions.And;
 import org.apache.spark.sql.catalyst.expressions.Attribute;
+import org.apache.spark.sql.catalyst.expressions.EqualNullSafe;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.Or;
+import org.apache.spark.sql.catalyst.plans.JoinType;
+import org.apache.spark.sql.catalyst.plans.LeftAnti$;
+import org.apache.spark.sql.catalyst.plans.LeftSemi$;
 import org.apache.spark.sql.catalyst.plans.logical.AppendData$;
 import org.apache.spark.sql.catalyst.plans.logical.Distinct;
 import org.apache.spark.sql.catalyst.plans.logical.Filter;
@@ -84,7 +89,7 @@ public final class ChangeResult implements AutoCloseable {
   // Set by count().
   private RowMerge counts;
   private Materialized deletedKeys; // null if no row is deleted
-  private RDD<InternalRow> deletedRows;
+  private RDD<InternalRow> deletedRows; // null too if each deleted key is inserted again
 
   /**
    * Takes the rows of {@link ChangedRows}.
@@ -115,19 +120,34 @@ public final class ChangeResult implements AutoCloseable {
     RowMerge.Deletes deletes =
         tally.of(Action.DELETE) == 0
             ? RowMerge.Deletes.NONE
-            : findDeleted(at -> changed.identifies(columns.get(at)));
+            : findDeleted(changed, tally.of(Action.INSERT) > 0);
+    if (deletes.reinserted() > 0) {
+      // The commit cannot tell such an insert from an update, so its equal value would hide an
+      // altered one.
+      kept.replaceAll((name, updates) ->
+          updates
+              + countReinserted(
+                  changed, column -> changed.isKey(column) || column.name().equals(name)));
+    }
     counts =
         new RowMerge(statement, tally.of(Action.UPDATE), tally.of(Action.INSERT), deletes, kept);
   }
 
   /** Several rows of a source may delete the same row, as in Delta Lake. */
-  private RowMerge.Deletes findDeleted(IntPredicate identifies) {
+  private RowMerge.Deletes findDeleted(ChangedRows changed, boolean hasInserts) {
+    long reinserted = hasInserts ? countReinserted(changed, changed::isKey) : 0;
     List<Attribute> values = values();
-    List<Integer> staged = IntStream.range(0, values.size()).filter(identifies).boxed().toList();
+    List<Integer> staged = positionsOf(changed::identifies);
     List<Alias> keys = staged.stream().map(at -> withoutCollation(values.get(at))).toList();
-    LogicalPlan rows = new Filter(ChangedRows.is(action(), Action.DELETE), all.plan());
+    LogicalPlan rows =
+        reinserted == 0
+            ? rowsOf(Action.DELETE)
+            : join(Action.DELETE, LeftAnti$.MODULE$, Action.INSERT, changed, changed::isKey);
     deletedKeys = new Materialized(Plans.rows(session, new Distinct(Plans.project(keys, rows))));
     long count = deletedKeys.compute();
+    if (count == 0) {
+      return new RowMerge.Deletes(count, /* tasks= */ 0, reinserted);
+    }
     List<Attribute> distinct = Trees.output(deletedKeys.plan());
     List<Expression> whole = new ArrayList<>();
     for (Attribute value : values) {
@@ -136,7 +156,39 @@ public final class ChangeResult implements AutoCloseable {
           at < 0 ? Plans.alias(Plans.nullOf(value.dataType()), value.name()) : distinct.get(at));
     }
     deletedRows = rddOf(inFewTasks(Plans.project(whole, deletedKeys.plan()), count));
-    return new RowMerge.Deletes(count, deletedRows.getNumPartitions());
+    return new RowMerge.Deletes(count, deletedRows.getNumPartitions(), reinserted);
+  }
+
+  /** Counts the inserts that equal a deleted row in some columns. */
+  private long countReinserted(ChangedRows changed, Predicate<Attribute> compared) {
+    LogicalPlan rows = join(Action.INSERT, LeftSemi$.MODULE$, Action.DELETE, changed, compared);
+    return Plans.rows(session, rows).count();
+  }
+
+  /** The rows of one action that have a match among those of another, or that have none. */
+  private LogicalPlan join(
+      Action own, JoinType type, Action other, ChangedRows changed, Predicate<Attribute> compared) {
+    List<Attribute> values = values();
+    List<Alias> ofOther = new ArrayList<>();
+    Expression on = Plans.truth(true);
+    for (int at : positionsOf(compared)) {
+      Expression value = changed.asStored(values.get(at), columns.get(at));
+      Alias copy = Plans.alias(value, "other" + at);
+      ofOther.add(copy);
+      on = new And(on, new EqualNullSafe(value, copy.toAttribute()));
+    }
+    return MergeInput.join(rowsOf(own), Plans.project(ofOther, rowsOf(other)), type, on);
+  }
+
+  private LogicalPlan rowsOf(Action wanted) {
+    return new Filter(ChangedRows.is(action(), wanted), all.plan());
+  }
+
+  private List<Integer> positionsOf(Predicate<Attribute> wanted) {
+    return IntStream.range(0, columns.size())
+        .filter(at -> wanted.test(columns.get(at)))
+        .boxed()
+        .toList();
   }
 
   private static Alias withoutCollation(Attribute key) {

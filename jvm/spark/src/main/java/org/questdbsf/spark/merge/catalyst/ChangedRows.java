@@ -36,7 +36,7 @@ import org.questdbsf.spark.merge.catalyst.Clause.Action;
  *   <li>{@code fault}: the position in {@link #faults} of a reason to reject the row, or null. An
  *       error in a task would be retried, and would reach the user as another exception.
  *   <li>{@code c0}, {@code c1} and so on: the table's columns. A deleted row has only those that
- *       {@link #identifies} it.
+ *       {@link #identifies} it, and the alterable ones.
  *   <li>{@code kept0} and so on, for each alterable column: whether an update leaves its value.
  * </ul>
  */
@@ -70,7 +70,11 @@ final class ChangedRows {
 
   /** Whether a deleted row is staged with its value of a column: a key, or one without nulls. */
   boolean identifies(Attribute column) {
-    return isAmong(facts.keys(), column.name()) || isAmong(facts.withoutNulls(), column.name());
+    return isKey(column) || isAmong(facts.withoutNulls(), column.name());
+  }
+
+  boolean isKey(Attribute column) {
+    return isAmong(facts.keys(), column.name());
   }
 
   /**
@@ -151,13 +155,14 @@ final class ChangedRows {
     Expression given = clause.values().get(position);
     boolean updates = clause.action() == Action.UPDATE;
     if (clause.action() == Action.DELETE) {
-      return identifies(column) ? column : Plans.nullOf(column.dataType());
+      boolean isNeeded = identifies(column) || facts.alterable().contains(name);
+      return isNeeded ? column : Plans.nullOf(column.dataType());
     } else if (given == null && updates) {
       return column;
     }
     Expression value =
         given == null ? Plans.nullOf(column.dataType()) : converted(given, column, clause);
-    boolean isKey = isAmong(facts.keys(), name);
+    boolean isKey = isKey(column);
     if (isKey && name.equalsIgnoreCase(Names.ROW_ID)) {
       value = new If(new IsNull(value), updates ? column : new Uuid(), value);
     }
@@ -197,12 +202,12 @@ final class ChangedRows {
     return value;
   }
 
-  /** Compares as QuestDB does: without a collation, and a CHAR(n) once it is padded. */
   private Expression same(Expression value, Attribute column) {
     return new EqualNullSafe(asStored(value, column), asStored(column, column));
   }
 
-  private Expression asStored(Expression value, Attribute column) {
+  /** The value as QuestDB compares it: without a collation, and a CHAR(n) once it is padded. */
+  Expression asStored(Expression value, Attribute column) {
     if (!(column.dataType() instanceof StringType)) {
       return value;
     }

@@ -116,8 +116,7 @@ record MergeInput(LogicalPlan rows, Expression inSource, Expression inTarget) {
         inTarget.toAttribute().withNullability(true));
   }
 
-  private static LogicalPlan join(
-      LogicalPlan left, LogicalPlan right, JoinType type, Expression on) {
+  static LogicalPlan join(LogicalPlan left, LogicalPlan right, JoinType type, Expression on) {
     return new Join(left, right, type, Option.apply(on), JoinHint.NONE());
   }
 

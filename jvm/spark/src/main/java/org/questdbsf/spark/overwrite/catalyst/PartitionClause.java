@@ -1,9 +1,9 @@
 package org.questdbsf.spark.overwrite.catalyst;
 
-import java.util.function.Predicate;
+import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.trees.Origin;
 import org.apache.spark.sql.execution.QueryExecution;
@@ -14,48 +14,60 @@ import org.questdbsf.spark.query.Targets;
 import org.questdbsf.spark.query.WriteTarget;
 
 /**
- * Finds the PARTITION clause of an INSERT OVERWRITE. If its column has no value, Spark plans a
- * plain full overwrite, and only the statement's text still has the clause.
+ * The PARTITION clause of an INSERT OVERWRITE. If a column has no value, Spark plans a plain full
+ * or dynamic overwrite, and only the statement's text still has the clause.
+ *
+ * @param columns empty if the write has no such clause, or its text is unknown
+ * @param lacksValue whether a column has no value
  */
-public final class PartitionClause {
+public record PartitionClause(List<String> columns, boolean lacksValue) {
+  private static final PartitionClause NONE = new PartitionClause(List.of(), false);
+
   private static final Pattern COMMENT_OR_QUOTED =
-      Pattern.compile("(?s)--[^\\n]*+|/\\*.*?\\*/|`[^`]*+`|'[^']*+'|\"[^\"]*+\"");
-  private static final Pattern CLAUSE = Pattern.compile("(?i)(?<![\\w.])PARTITION\\s*\\(");
+      Pattern.compile("(?s)(--[^\\n]*+|/\\*.*?\\*/)|`[^`]*+`|'[^']*+'|\"[^\"]*+\"");
+  private static final Pattern CLAUSE = Pattern.compile("(?i)(?<![\\w.])PARTITION\\s*\\(([^)]*+)");
+  private static final Pattern ENTRY = Pattern.compile("([^\\s,=]++)\\s*+(=[^,]*+)?");
 
-  private PartitionClause() {}
-
-  /** Whether this thread's write to a table is known to have the clause. */
-  public static boolean isInWriteTo(WriteTarget table) {
-    return inWriteTo(table, PartitionClause::isIn);
-  }
-
-  /** Whether that write is known to have a clause in which a column has no value. */
-  public static boolean lacksValueInWriteTo(WriteTarget table) {
-    return inWriteTo(table, PartitionClause::lacksValue);
-  }
-
-  private static boolean inWriteTo(WriteTarget table, Predicate<String> test) {
+  /** The clause of this thread's write to a table. */
+  public static PartitionClause ofWriteTo(WriteTarget table) {
     return Hook.STATEMENT
         .attempt(() -> {
           QueryExecution running = Sessions.running(SparkSession.active());
-          return running != null
-              && Trees.nodes(running.analyzed()).stream()
+          return running == null
+              ? NONE
+              : Trees.nodes(running.analyzed()).stream()
                   .filter(node -> Targets.targetOf(node).filter(table::equals).isPresent())
-                  .anyMatch(node -> test.test(textOf(node.origin())));
+                  .map(node -> of(textOf(node.origin())))
+                  .filter(PartitionClause::exists)
+                  .findFirst()
+                  .orElse(NONE);
         })
-        .orElse(false);
+        .orElse(NONE);
   }
 
-  static boolean isIn(String insert) {
-    return CLAUSE.matcher(COMMENT_OR_QUOTED.matcher(insert).replaceAll(" ")).find();
+  public boolean exists() {
+    return !columns.isEmpty();
   }
 
-  static boolean lacksValue(String insert) {
-    String text = COMMENT_OR_QUOTED.matcher(insert).replaceAll(" ");
-    Matcher clause = CLAUSE.matcher(text);
-    return clause.find()
-        && Stream.of(text.substring(clause.end()).split("\\)", 2)[0].split(",", -1))
-            .anyMatch(column -> !column.contains("="));
+  static PartitionClause of(String insert) {
+    // The mask keeps each position, so a name that is found in it can be read from the statement.
+    String masked =
+        COMMENT_OR_QUOTED
+            .matcher(insert)
+            .replaceAll(part -> (part.group(1) == null ? "#" : " ").repeat(part.group().length()));
+    Matcher clause = CLAUSE.matcher(masked);
+    if (!clause.find()) {
+      return NONE;
+    }
+    List<MatchResult> entries =
+        ENTRY.matcher(masked).region(clause.start(1), clause.end(1)).results().toList();
+    return new PartitionClause(
+        entries.stream().map(one -> unquoted(insert.substring(one.start(1), one.end(1)))).toList(),
+        entries.stream().anyMatch(one -> one.group(2) == null));
+  }
+
+  private static String unquoted(String name) {
+    return name.replaceAll("^([`\"])(.*)\\1$", "$2").replace("``", "`");
   }
 
   /** Spark's parser counts code points. */

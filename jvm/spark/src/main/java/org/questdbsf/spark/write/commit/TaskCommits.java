@@ -79,6 +79,8 @@ public final class TaskCommits {
     long rows = 0;
     long bytes = 0;
     long dropped = 0;
+    long invalid = 0;
+    long expired = 0;
     boolean repeated = false;
     Comparator<SfCommitMessage> byPartition = Comparator.comparingInt(SfCommitMessage::partition);
     for (SfCommitMessage own : messages.stream().sorted(byPartition).toList()) {
@@ -87,9 +89,12 @@ public final class TaskCommits {
       rows += report.output().rows();
       bytes += report.output().bytes();
       dropped += own.unsent();
+      invalid += report.output().rowsDropped() - report.output().rowsExpired();
+      expired += report.output().rowsExpired();
       repeated |= own.retried() || report.snapshot().metrics().get(SfMetric.FRAMES_REPLAYED) > 0;
     }
-    return new Committed(tasks, rows, bytes, dropped, repeated, inputOf(messages).isWhollyBlank());
+    var skipped = new Committed.Skipped(invalid, expired, inputOf(messages).isWhollyBlank());
+    return new Committed(tasks, rows, bytes, dropped, repeated, skipped);
   }
 
   /** Whether a task may have had an attempt that does not count. */

@@ -2,6 +2,7 @@ package org.questdbsf.spark.overwrite.catalyst;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -10,9 +11,16 @@ class PartitionClauseTest {
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '#',
-      value = {"(k = 'a,b', d = 1) | false", "(k = 'a', `d`) | true", "(k) | true"})
-  void findsAColumnWithoutAValue(String clause, boolean lacksValue) {
-    assertEquals(lacksValue, PartitionClause.lacksValue("t PARTITION " + clause + " SELECT a, b"));
+      value = {
+        "(k = 'a,b)', d=1)                 | k;d     | false",
+        "(k = DATE '2026-01-05', `d`)      | k;d     | true",
+        "( k /* , x = 1 */ , `a b``=` = 1) | k;a b`= | true",
+        "(k)                               | k       | true"
+      })
+  void findsTheColumns(String clause, String columns, boolean lacksValue) {
+    assertEquals(
+        new PartitionClause(List.of(columns.split(";")), lacksValue),
+        PartitionClause.of("t PARTITION " + clause + " SELECT a, b"));
   }
 
   @ParameterizedTest
@@ -25,6 +33,6 @@ class PartitionClauseTest {
     "q.partition (day), false"
   })
   void onlyTheClauseCounts(String target, boolean found) {
-    assertEquals(found, PartitionClause.isIn("INSERT OVERWRITE " + target));
+    assertEquals(found, PartitionClause.of("INSERT OVERWRITE " + target).exists());
   }
 }
