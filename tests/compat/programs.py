@@ -20,7 +20,6 @@ import pytest
 from tests.harness.pages import BLOCK, Reader, blocks
 from tests.harness.slotfiles import make_slot
 from tests.harness.testserver import TestServer
-from tests.harness.zones import process_zone
 
 SHELL = "shell"
 SHELL_PAGES = ("commands.md", "store-and-forward.md", "invalid-records.md")
@@ -110,7 +109,6 @@ def run_shell(reader, file_of, server, work):
     return [failure for page in SHELL_PAGES for failure in reader.follow(file_of(page))]
 
 
-@process_zone("UTC")  # A release's example may have timestamps without a zone.
 def run_example(name, file_of, server, work):
     """Runs an example in this process."""
     arguments = []

@@ -42,6 +42,7 @@ NOT_OF_SERVER = {
     "to_timestamp",
     "try_cast",
     "unix_micros",
+    "unix_millis",
     "SHOW PARTITIONS",
     "SHOW TABLES",
 }

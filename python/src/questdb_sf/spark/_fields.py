@@ -111,8 +111,9 @@ class OptionFields:
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
     """Unit of numeric values that are written as timestamps. If unset, the connector rejects an
-    integer that looks like epoch seconds or milliseconds, and infers the unit of a Double, a
-    Decimal or a JSON number from its magnitude. Default: us.
+    integer that looks like epoch seconds or milliseconds, or would be within a year of the
+    epoch, and any number that spells a date. It infers the unit of a Double, a Decimal or a JSON
+    number from its magnitude. Default: us.
     """
 
     timestamp_units: str | None = None
@@ -328,8 +329,9 @@ class OptionFields:
 
     version_column: str | None = None
     """Column that decides which row is kept if several rows have the same deduplication keys.
-    The highest value wins, and an append skips a row if the stored row has a higher one. Spark
-    shuffles and sorts the batch. Requires a table with deduplication keys, and commit_on=ack.
+    The highest value wins, and an append skips a row if the stored row has a higher one. It
+    cannot be a key. Spark shuffles and sorts the batch. Requires a table with deduplication
+    keys, and commit_on=ack.
     """
 
     exactly_once: bool | None = None

@@ -546,6 +546,13 @@ public final class TableCheck implements AdmissionCheck {
           own.unrecorded || (known.isWaiting(own) && own.failedRecordings < RECORDING_ATTEMPTS);
       TypeRecorder.update(sql, endpoint, spec, table, own.unrecorded, retries);
     } catch (SqlFailure e) {
+      if (e.isPermanent()) { // only the partitioning is not left to a warning
+        String problem =
+            "cannot record its partition columns: %s; %s, or remove the partition columns"
+                .formatted(e.describeForUser(), RecordedTypes.GRANT);
+        throw AdmissionDenied.of(
+            true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
+      }
       own.failedRecordings++;
       throw retry(endpoint, spec, e);
     }

@@ -56,6 +56,12 @@ public record TableNotes(List<String> partitioning, boolean isTimeGuessed) imple
     if (created && isTimeGuessed) {
       entries.add(RecordedEntry.GUESS);
     }
-    new RecordedEntries(sql, host).put(table, table.name(), entries, /* isNew= */ true);
+    try {
+      new RecordedEntries(sql, host).put(table, table.name(), entries, /* isNew= */ true);
+    } catch (SqlFailure e) {
+      if (!e.isPermanent() || !partitioning.isEmpty()) { // a guess without a record deletes no row
+        throw e;
+      }
+    }
   }
 }

@@ -87,7 +87,6 @@ class IgnoredWarningsTest {
         "DATA_LOSS",
         "ROWS_EXPIRED",
         "ROWS_DROPPED",
-        "ROWS_MERGED",
         "SLOT_STRANDED",
         "OVERWRITE_UNFINISHED",
         "CONCURRENT_WRITE",

@@ -9,6 +9,7 @@ import static org.questdbsf.spark.TestSpark.SESSION;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.spark.api.java.function.VoidFunction2;
 import org.apache.spark.sql.DataFrameWriter;
@@ -93,11 +94,12 @@ class EqualKeysTest {
             Map.of("addr", addr, "table", table, "timestamp", "none", "dedup_keys", "id"));
     VoidFunction2<Dataset<Row>, Long> each =
         (rows, batch) -> rows.write().format("questdb-sf").mode("append").options(options).save();
+    AtomicReference<String> advised = new AtomicReference<>();
     Executable run =
         () -> {
           Dataset<Row> rows = SESSION.readStream().schema("id INT, v INT").parquet(source);
           if (options.containsKey("version_column")) {
-            rows = rows.selectExpr("*", "_metadata.file_modification_time AS file_time");
+            rows = rows.selectExpr("*", advised.get());
           }
           var writer =
               rows.coalesce(1)
@@ -115,8 +117,11 @@ class EqualKeysTest {
     assertEquals("[[2]]", stored("SELECT v FROM @"));
     feed.accept("3");
     feed.accept("4, 5"); // the larger file, which Spark reads first
-    fails(run, "ROWS_MERGED", "different files", "version_column=file_time");
-    options.put("version_column", "file_time");
+    String error = assertThrows(Exception.class, run).getMessage();
+    Errors.says(error, "ROWS_MERGED", "different files", "version_column=file_order");
+    advised.set(
+        error.substring(error.indexOf("format_string"), error.indexOf("\") where the files")));
+    options.put("version_column", "file_order");
     assertDoesNotThrow(run);
     assertEquals("[[5]]", stored("SELECT v FROM @"));
   }

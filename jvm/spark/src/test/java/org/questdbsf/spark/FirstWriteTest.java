@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.questdbsf.spark.TestSpark.SERVER;
 import static org.questdbsf.spark.TestSpark.SESSION;
 
-import java.util.Set;
-import org.apache.spark.sql.catalyst.expressions.Add;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.sql.DataFrameWriter;
@@ -103,7 +101,8 @@ class FirstWriteTest {
         "CREATE TABLE \"%s\" (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL".formatted(name));
     writer(rows, "append").save(name);
     SERVER.awaitApplied(name);
-    assertEquals(1, TestSpark.number("SELECT sum(numRows) FROM table_partitions('%s')".formatted(name)));
+    assertEquals(
+        1, TestSpark.number("SELECT sum(numRows) FROM table_partitions('%s')".formatted(name)));
     SERVER.sql("DROP TABLE \"%s\"".formatted(name));
   }
 

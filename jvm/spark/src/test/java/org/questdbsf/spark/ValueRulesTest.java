@@ -218,6 +218,20 @@ class ValueRulesTest {
   }
 
   @Test
+  void aDroppedColumnDoesNotEndTheCheckOfTheOthers() throws Exception {
+    create("INT", "null", KEYS);
+    sql("ALTER TABLE @ ADD COLUMN note INT");
+    feed(2);
+    StreamingQuery running = start(/* inForeachBatch= */ false);
+    running.processAllAvailable();
+    sql("ALTER TABLE @ DROP COLUMN note");
+    sql("ALTER TABLE @ ADD COLUMN other INT");
+    sql("UPDATE @ SET v = 7 WHERE id = 1");
+    feed(1);
+    fails(running::processAllAvailable, "COLUMNS_OMITTED", "would erase");
+  }
+
+  @Test
   void aStreamThatCannotEraseValuesRunsWithoutAWarning() throws Exception {
     create("INT", "null", KEYS);
     String log =

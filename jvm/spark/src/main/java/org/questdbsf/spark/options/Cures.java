@@ -136,13 +136,13 @@ public final class Cures {
    * Asks for the timestamp of a new table whose keys name none of its time columns. A version is
    * never offered, since it would become a key.
    */
-  public static String chooseTimeForKeys(SfOptions options, List<String> times) {
+  public static String chooseTimeForKeys(SfOptions options, List<String> keys, List<String> times) {
     String version = options.text(SfOption.VERSION_COLUMN).orElse(null);
     List<String> offered = times.stream().filter(name -> !name.equalsIgnoreCase(version)).toList();
-    return "timestamp is not set. The designated timestamp of the new %s will be a deduplication key too, but dedup_keys %s name no timestamp column. To keep one row for each key, set timestamp=none.%s"
+    return "timestamp is not set. The designated timestamp of the new %s will be a deduplication key too, but its keys %s name no timestamp column. To keep one row for each key, set timestamp=none.%s"
         .formatted(
             options.target(),
-            options.list(SfOption.DEDUP_KEYS),
+            keys,
             offered.isEmpty()
                 ? ""
                 : " To keep a row for each key and time, as for events, set %s."

@@ -13,6 +13,8 @@ import org.questdbsf.admission.SuspendedTables;
 import org.questdbsf.admission.TableSpec;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.UncheckedRows;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Warning;
@@ -390,7 +392,12 @@ final class Adopter implements DrainListener, AutoCloseable {
     if (!optionsApply(settings, stored)) {
       return stored;
     }
-    return stored.with(stored.rules().amendedBy(SenderSettings.rules(settings.options())));
+    ConversionRules rules = stored.rules().amendedBy(SenderSettings.rules(settings.options()));
+    UncheckedRows rows = rules.unchecked();
+    return stored.with(
+        rows == null
+            ? rules
+            : rules.with(rows.amendedBy(rules.zeroForNull(), settings.options().allowed())));
   }
 
   /**

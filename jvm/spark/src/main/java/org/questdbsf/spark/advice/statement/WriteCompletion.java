@@ -297,16 +297,15 @@ final class WriteCompletion {
       return;
     }
     List<String> times = timeColumns(rows);
-    List<String> keys = options.list(SfOption.DEDUP_KEYS);
+    List<String> keys =
+        options.list(
+            options.isSet(SfOption.DEDUP_KEYS) ? SfOption.DEDUP_KEYS : SfOption.UPDATE_KEYS);
     String version = options.text(SfOption.VERSION_COLUMN).orElse(null);
-    if (live == null
-        && !times.isEmpty()
-        && ValueRules.areOfUser(keys)
-        && !options.isSet(SfOption.UPDATE_KEYS)) {
+    if (live == null && !times.isEmpty() && ValueRules.areOfUser(keys)) {
       List<String> named =
           times.stream().filter(time -> keys.stream().anyMatch(time::equalsIgnoreCase)).toList();
       if (named.isEmpty()) {
-        askForTimeOfKeys(options, times);
+        askForTimeOfKeys(options, keys, times);
         return;
       }
       times = named;
@@ -343,9 +342,9 @@ final class WriteCompletion {
   }
 
   /** The choice decides which rows stay, so only the user can make it. */
-  private void askForTimeOfKeys(SfOptions options, List<String> times) {
+  private void askForTimeOfKeys(SfOptions options, List<String> keys, List<String> times) {
     if (!refusal.has(Reason.SEVERAL_TIMESTAMPS)) {
-      draft.note(Cures.chooseTimeForKeys(options, times));
+      draft.note(Cures.chooseTimeForKeys(options, keys, times));
     }
     if (times.stream()
         .allMatch(options.text(SfOption.VERSION_COLUMN).orElse("")::equalsIgnoreCase)) {

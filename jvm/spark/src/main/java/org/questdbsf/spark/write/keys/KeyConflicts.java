@@ -19,6 +19,9 @@ final class KeyConflicts {
   private static final int EMPTY = -1;
   private static final int COUNTED = -2;
 
+  /** Bounds the memory for a write of billions of rows. */
+  private static final int MAX_KEYS_PER_BUCKET = 1 << 19;
+
   private final KeyPlan plan;
   private final List<KeyHashes> tasks;
   private final int buckets;
@@ -41,8 +44,11 @@ final class KeyConflicts {
             .flatMap(task -> task.chunks.stream())
             .mapToLong(chunk -> chunk.count(buckets))
             .sum();
-    // Different keys spread evenly over the buckets, so this is at most half full.
-    int capacity = Integer.highestOneBit((int) (entries / Math.max(1, buckets)) + 16) * 4;
+    // Different keys spread evenly over the buckets, so the table is about half full at most.
+    int capacity =
+        Integer.highestOneBit(
+                (int) Math.min(MAX_KEYS_PER_BUCKET, entries / Math.max(1, buckets) + 16))
+            * 4;
     this.keys = new long[capacity];
     this.seconds = new long[capacity];
     this.owners = new int[capacity];
@@ -74,7 +80,7 @@ final class KeyConflicts {
       slot = (slot + 1) & (keys.length - 1);
     }
     if (owners[slot] == EMPTY) {
-      if (size < keys.length - 1) { // the search above needs an empty slot
+      if (size < keys.length / 4 * 3) { // the search above needs empty slots
         size++;
         keep(slot, key, second, task);
       }

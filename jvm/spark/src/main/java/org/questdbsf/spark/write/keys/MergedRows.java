@@ -26,10 +26,15 @@ import org.questdbsf.staged.rows.Numbering;
  * @param readsFiles whether the rows come straight from a stream's files
  */
 record MergedRows(LaneSettings settings, KeyHashes.Table table, boolean readsFiles) {
+  /** Files can have equal times, and Spark splits a large one among tasks. */
+  private static final String FILE_ORDER =
+      "format_string('%013d %s %013d', unix_millis(_metadata.file_modification_time),"
+          + " _metadata.file_name, _metadata.file_block_start)";
+
   /** Takes the number of such keys, and whether only a sample was compared. */
   SfException rejection(long keys, boolean isOfSample) {
     String batch = settings.isInStream() ? "micro-batch" : "write";
-    boolean isUnchanged = settings.isStaged() || settings.route().holdsAllRows();
+
     return Allowed.rejection(
             ErrorCode.ROWS_MERGED,
             "The %s has different rows with the same deduplication keys %s of table '%s', for %s%s%s. The table would keep only one row of each. %s %s"
@@ -40,13 +45,17 @@ record MergedRows(LaneSettings settings, KeyHashes.Table table, boolean readsFil
                     isOfSample ? "at least " : "",
                     keys == 1 ? "one key" : keys + " keys",
                     whyUnordered(),
-                    isUnchanged
+                    isUnchanged()
                         ? "No row was stored."
                         : "The %s has failed, but the table may already have its rows, so run it again after the fix."
                             .formatted(batch),
                     advice()),
             "To keep any one of them")
         .with(AdvisedSettings.allow(ErrorCode.ROWS_MERGED));
+  }
+
+  private boolean isUnchanged() {
+    return settings.isStaged() || settings.route().holdsAllRows();
   }
 
   private String whyUnordered() {
@@ -63,7 +72,13 @@ record MergedRows(LaneSettings settings, KeyHashes.Table table, boolean readsFil
     if (options().isSet(SfOption.VERSION_COLUMN)) {
       return "Set version_column to a column that orders them, such as a sequence number.";
     } else if (table.keys().stream().anyMatch(Names.ROW_ID::equalsIgnoreCase)) {
-      return "If several rows are derived from one, %s.".formatted(NullIds.renewal(settings));
+      return "If several rows are derived from one, %s%s."
+          .formatted(
+              isUnchanged()
+                  ? ""
+                  : "remove the rows that this write has stored with DELETE, because their new IDs"
+                      + " would duplicate them. Then ",
+              NullIds.renewal(settings));
     } else if (KafkaKeys.areAmong(table.keys())) {
       return settings.isInStream()
           ? "If one Kafka message has several rows, add their position as a column. " + addKey()
@@ -77,9 +92,8 @@ record MergedRows(LaneSettings settings, KeyHashes.Table table, boolean readsFil
   private String useVersion() {
     String fix =
         readsFiles
-            ? "and the newest file has the right one, add the column file_time to the rows as they"
-                  + " are read, with .selectExpr(\"*\", \"_metadata.file_modification_time AS"
-                  + " file_time\"), and set version_column=file_time"
+            ? "and the last line of the newest file is the right one, add .selectExpr(\"*\", \"%s AS file_order\") where the files are read, and set version_column=file_order"
+                .formatted(FILE_ORDER)
             : "set version_column to a column that is no key, and is highest in the row to keep";
     return options().commitOn().onDisk()
         ? "%s. For that, wait until undelivered_rows is 0, and remove %s"
@@ -90,10 +104,15 @@ record MergedRows(LaneSettings settings, KeyHashes.Table table, boolean readsFil
   private String addKey() {
     return settings.isStaged() && settings.staged().createsTable()
         ? "Add that column to dedup_keys."
-        : "Make that column a key: run ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(%s, <column>) in QuestDB, and add it to dedup_keys if you set that option."
+        : "Make that column a key: run ALTER TABLE %s DEDUP ENABLE UPSERT KEYS(%s, <column>) in QuestDB, and add it to dedup_keys if you set that option.%s"
             .formatted(
                 Sql.identifier(StandIns.shown(table.name())),
-                keys().map(Sql::identifier).collect(Collectors.joining(", ")));
+                keys().map(Sql::identifier).collect(Collectors.joining(", ")),
+                isUnchanged()
+                    ? ""
+                    : " If the column is new to the table, add it first, and remove the rows that"
+                        + " this write has stored with DELETE, because they have no value"
+                        + " there.");
   }
 
   /** The option, which counts for a new table, may leave out the designated timestamp. */

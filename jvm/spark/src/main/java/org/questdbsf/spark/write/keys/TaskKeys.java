@@ -141,21 +141,35 @@ public final class TaskKeys {
   }
 
   private void makeRoom() throws InterruptedException {
-    if (plan.driver() != null) {
-      KeyChunk chunk = new KeyChunk(words, count);
-      long steps = chunk.sendTo(plan.driver()) / STEP_BYTES;
-      chunks.add(chunk);
-      count = 0;
-      buckets = Math.min(buckets, KeyChunk.BUCKETS >> Math.min(4 * steps, Short.SIZE));
+    if (plan.driver() == null) {
+      while (exceedsShare()) {
+        keepBuckets(buckets / 2);
+      }
+      return;
     }
-    while (exceedsShare()) {
-      buckets /= 2;
-      int all = count;
-      count = 0;
-      for (int i = 0; i < all; i++) {
-        if (KeyChunk.bucketOf(words[2 * i]) < buckets) {
-          System.arraycopy(words, 2 * i, words, 2 * count++, 2);
-        }
+    if (chunks.isEmpty()) { // or each late task of a large write would send a whole chunk
+      keepBuckets(bucketsAfter(plan.driver().ask(new byte[0])));
+    }
+    KeyChunk chunk = new KeyChunk(words, count);
+    chunks.add(chunk);
+    count = 0;
+    keepBuckets(bucketsAfter(chunk.sendTo(plan.driver())));
+  }
+
+  private static int bucketsAfter(long bytesOnDriver) {
+    return KeyChunk.BUCKETS >> Math.min(4 * (bytesOnDriver / STEP_BYTES), Byte.SIZE);
+  }
+
+  private void keepBuckets(int most) {
+    if (most >= buckets) {
+      return;
+    }
+    buckets = most;
+    int all = count;
+    count = 0;
+    for (int i = 0; i < all; i++) {
+      if (KeyChunk.bucketOf(words[2 * i]) < buckets) {
+        System.arraycopy(words, 2 * i, words, 2 * count++, 2);
       }
     }
   }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write.lane;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,9 @@ final class DeclaredColumns {
   /** Whether the declared tables or columns have changed since {@link #saveSpecs}. */
   private boolean hasUnsavedSpecs;
 
+  /** The folded names of the tables whose values the send loop must check. */
+  private final Set<String> unchecked = new HashSet<>();
+
   DeclaredColumns(Sender sender, TableCheck check) {
     this.sender = sender;
     this.check = check;
@@ -49,8 +53,10 @@ final class DeclaredColumns {
     registerWithSendLoop(spec, columns);
     // A spec may also name time zones, in which whoever sends the rows must convert timestamps.
     // The zones are not compared, so such a spec is always saved.
+    boolean changesCheck =
+        spec.rules().unchecked() != null ? unchecked.add(name) : unchecked.remove(name);
     boolean hasTimeZones = !spec.uncastZones().isEmpty();
-    if (haveChanged(columns, spec, plan) || hasTimeZones || spec.rules().unchecked() != null) {
+    if (haveChanged(columns, spec, plan) || hasTimeZones || changesCheck) {
       hasUnsavedSpecs = true;
     }
     declared.put(name, columns);
@@ -106,6 +112,7 @@ final class DeclaredColumns {
   /** Forgets the tables with these lower-case names, which the check has already forgotten. */
   void forget(Set<String> idle) {
     declared.keySet().removeAll(idle);
+    unchecked.removeAll(idle);
     hasUnsavedSpecs = true;
   }
 

@@ -3,7 +3,6 @@ package org.questdbsf.spark.write.lane;
 import java.util.OptionalLong;
 import javax.annotation.Nullable;
 import org.questdbsf.admission.Erasures;
-import org.questdbsf.admission.KnownTables;
 import org.questdbsf.admission.OmittedColumns;
 import org.questdbsf.admission.TableCheck;
 import org.questdbsf.error.ErrorCode;
@@ -44,7 +43,6 @@ record ErasureGuard(LaneSettings settings, TableCheck check, TableLookups lookup
     if (isAtRisk && (!atStart.isCurrent() || isCastByLoop)) {
       throw atStart.unknown("the table was lagging or could not be read when the stream started");
     }
-    boolean waits = isAtRisk || !settings.options().commitOn().onDisk();
     TableState state = isCastByLoop ? null : stateOf(block.table(), isFirst, isAtRisk);
     if (state == null || state.table() == null) {
       if (isAtRisk) {
@@ -52,48 +50,74 @@ record ErasureGuard(LaneSettings settings, TableCheck check, TableLookups lookup
       }
       return;
     }
-    OmittedColumns omitted =
-        new TableValues(settings.options(), settings.plan(), state.table()).erasable();
+    SqlFailure failure = failureOfCheck(block, state, isFirst, isAtRisk);
+    if (failure != null) { // the query may have named a column that was dropped
+      TableState fresh =
+          lookups.fetch(
+              block.table(), settings, /* bypassCache= */ true, /* withPartitions= */ false);
+      if (fresh != null && fresh.table() == null) {
+        return; // the send loop deals with a missing table
+      } else if (fresh != null && !fresh.table().equals(state.table())) {
+        state = fresh;
+        failure = failureOfCheck(block, state, isFirst, isAtRisk);
+      }
+    }
+    if (failure != null && isAtRisk) {
+      throw atStart.unknown(failure.describeForUser());
+    } else if (failure != null) {
+      StoredValues stored = check.known().valuesOf(state);
+      erasable(state)
+          .warn(
+              stored.sql(),
+              stored.host(),
+              SenderSettings.rules(settings.options()),
+              /* mayErase= */ true);
+    }
+  }
+
+  private OmittedColumns erasable(TableState state) {
+    return new TableValues(settings.options(), settings.plan(), state.table()).erasable();
+  }
+
+  /** Compares the keys. Returns the failure of a query that the server rejects, or null. */
+  @Nullable
+  private SqlFailure failureOfCheck(
+      TableBlock block, TableState state, boolean isFirst, boolean isAtRisk)
+      throws InterruptedException {
+    OmittedColumns omitted = erasable(state);
     if (omitted.isEmpty()) {
-      return;
+      return null;
     }
-    KnownTables.Inquiry comparison = stored -> compare(stored, omitted, block, isFirst);
-    if (!waits) {
-      check.known().inquire(state, comparison);
-      return;
+    if (!isAtRisk && settings.options().commitOn().onDisk()) {
+      check.known().inquire(state, stored -> compare(stored, omitted, block, isFirst));
+      return null;
     }
-    StoredValues stored = check.known().valuesOf(state);
     try {
       lookups.patiently(
           block.table(),
           settings,
           () -> {
-            comparison.of(stored);
+            compare(check.known().valuesOf(state), omitted, block, isFirst);
             return state;
           });
+      return null;
     } catch (SqlFailure e) {
-      if (isAtRisk) {
-        throw atStart.unknown(e.describeForUser());
-      }
-      omitted.warn(
-          stored.sql(),
-          stored.host(),
-          SenderSettings.rules(settings.options()),
-          /* mayErase= */ true);
+      return e;
     }
   }
 
-  /** Looks the table up only if the driver has seen columns that the lane does not know. */
+  /** Looks the table up only if the driver has seen other columns than the lane knows. */
   @Nullable
   private TableState stateOf(String table, boolean isFirst, boolean isAtRisk)
       throws InterruptedException {
     TableState cached = check.known().get(table);
     TableDescription seen = cached == null ? null : cached.table();
-    int columns = seen == null ? settings.plan().inOrder().size() : seen.columns().size();
+    int told = check.toldColumns(table);
     boolean isOutdated =
-        check.toldColumns(table) > columns
-            || settings.guards().omitted().stream()
-                .anyMatch(name -> seen == null || seen.columnType(name).isEmpty());
+        (seen == null
+                ? told > settings.plan().inOrder().size()
+                : told > 0 && told != seen.columns().size())
+            || (seen == null && !settings.guards().omitted().isEmpty());
     if (isAtRisk && seen == null) {
       return lookups.awaitTable(table, settings);
     }

@@ -36,7 +36,6 @@ import org.questdbsf.spark.write.plan.OwnTimestamps;
 import org.questdbsf.spark.write.plan.RowPlan;
 import org.questdbsf.spark.write.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.write.plan.SenderSettings;
-import org.questdbsf.spark.write.plan.TableValues.Fact;
 import org.questdbsf.spark.write.plan.TextColumns;
 
 /**
@@ -116,11 +115,14 @@ public final class LaneTables {
   /** Whether each row names its table. Only then are idle tables forgotten. */
   private boolean usesTableColumn;
 
-  /** The folded names of the tables whose rows were taken before anybody had seen the table. */
-  private final Set<String> checkedByLoop = new HashSet<>();
+  /**
+   * The tables that have rows from before anybody saw the table, by their folded names. Each has
+   * the last frame that may hold such rows, once the table is known.
+   */
+  private final Map<String, Long> checkedByLoop = new HashMap<>();
 
-  /** What is known of the task's stream. On the driver's lanes, the tasks have checked the rows. */
-  private Set<Fact> ofTask = Set.of(Fact.HAS_PASSED);
+  /** False on the driver's lanes, whose rows the tasks have checked. */
+  private boolean isOfTasks;
 
   LaneTables(Sender sender, TableCheck check) {
     this.sender = sender;
@@ -144,6 +146,9 @@ public final class LaneTables {
     TableBlock block = last == null ? sender.newBlock(table) : null;
     markInUse(table);
     TableState state = lookups.cachedOrFetch(table, settings);
+    if (state != null && last != null) {
+      endCheckByLoop(table, settings, last);
+    }
     // Do not reuse a binding that lets old rows pass: the server may list the partitions this time.
     boolean isCurrent = last != null && !last.oldRowsUnchecked && last.agreesWith(state);
     if (isCurrent) {
@@ -152,9 +157,21 @@ public final class LaneTables {
     return rebind(table, settings, state, Refusal.NONE, block);
   }
 
-  /** Takes whether the task belongs to a stream that is past its first micro-batch. */
-  void beginTask(boolean resumes) {
-    ofTask = resumes ? Set.of(Fact.RESUMES) : Set.of();
+  /**
+   * Tasks check the rows of a known table, so the send loop's rules end with the earlier frames.
+   */
+  private void endCheckByLoop(String table, LaneSettings settings, CachedBinding last) {
+    Long until =
+        checkedByLoop.computeIfPresent(
+            Names.fold(table), (name, fsn) -> Math.min(fsn, sender.publishedFsn()));
+    if (until != null && sender.ackedFsn() >= until) {
+      checkedByLoop.remove(Names.fold(table));
+      declared.declare(specForSendLoop(table, settings), last.binding.encoder().plan());
+    }
+  }
+
+  void beginTask() {
+    isOfTasks = true;
   }
 
   private void beginIfNewRun(LaneSettings settings) {
@@ -244,7 +261,7 @@ public final class LaneTables {
     if (state == null
         && !TableLookups.driverSawTable(settings)
         && settings.options().commitOn().onDisk()) {
-      checkedByLoop.add(Names.fold(table));
+      checkedByLoop.put(Names.fold(table), Long.MAX_VALUE);
     }
     RowPlan plan =
         state != null
@@ -280,9 +297,8 @@ public final class LaneTables {
   private TableState requireCompatible(
       String table, LaneSettings settings, @Nullable TableState state, boolean withPartitions)
       throws InterruptedException {
-    LateRules rules = new LateRules(settings, check.known());
-    Set<Fact> facts = factsOf(table, settings);
-    if (problems(table, settings, state).isEmpty() && !rules.suspects(table, state, facts)) {
+    LateRules rules = new LateRules(settings, check.known(), isOfTasks);
+    if (problems(table, settings, state).isEmpty() && !rules.suspects(table, state)) {
       return state;
     }
     TableState freshState = lookups.fetch(table, settings, /* bypassCache= */ true, withPartitions);
@@ -293,16 +309,8 @@ public final class LaneTables {
           "table '%s' is incompatible: %s."
               .formatted(StandIns.shown(table), String.join("; ", problems)));
     }
-    rules.checkTable(table, freshState, facts);
+    rules.checkTable(table, freshState);
     return freshState;
-  }
-
-  private Set<Fact> factsOf(String table, LaneSettings settings) {
-    CachedBinding last = bindingsByTable.get(table);
-    if (settings.isInStream() && last != null && isKnownToExist(last.state)) {
-      return Set.of(Fact.HAS_PASSED);
-    }
-    return ofTask;
   }
 
   /**
@@ -326,7 +334,7 @@ public final class LaneTables {
         throw rejection.get();
       }
     }
-    new LateRules(settings, check.known())
+    new LateRules(settings, check.known(), isOfTasks)
         .checkRows(block, () -> likelyKeys(block.table(), settings));
   }
 
@@ -425,7 +433,7 @@ public final class LaneTables {
   /** What the send loop must require of a table, and which timestamps it has yet to cast. */
   private TableSpec specForSendLoop(String table, LaneSettings settings) {
     TableSpec spec = settings.table(table);
-    if (checkedByLoop.contains(Names.fold(table))) {
+    if (checkedByLoop.containsKey(Names.fold(table))) {
       spec = spec.with(spec.rules().with(uncheckedRows(settings)));
     }
     if (!casts.isCastByLoop(Names.fold(table))) {
@@ -439,9 +447,9 @@ public final class LaneTables {
   private UncheckedRows uncheckedRows(LaneSettings settings) {
     return new UncheckedRows(
         settings.plan().statedColumns(),
-        ofTask.isEmpty()
-            ? SenderSettings.rules(settings.options()).zeroForNull()
-            : OmittedColumns.ZERO_FILLED,
+        settings.guards().resumes()
+            ? OmittedColumns.ZERO_FILLED
+            : SenderSettings.rules(settings.options()).zeroForNull(),
         settings.options().allowed());
   }
 
@@ -507,7 +515,7 @@ public final class LaneTables {
     lookups.forget(idle);
     declared.forget(idle);
     casts.forget(idle);
-    checkedByLoop.removeAll(idle);
+    checkedByLoop.keySet().removeAll(idle);
     Set<RowEncoder> inUse =
         bindingsByTable.values().stream()
             .map(table -> table.binding.encoder())

@@ -1,7 +1,8 @@
 package org.questdbsf.spark.write.lane;
 
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +21,9 @@ import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.LruMap;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.write.plan.LaneSettings;
@@ -38,24 +42,42 @@ import org.questdbsf.spark.write.rowid.NullKafkaKeys;
  * write that breaks no rule costs no request.
  *
  * @param known runs the requests
+ * @param isOfTask false on the driver, whose rows the tasks have checked
  */
-record LateRules(LaneSettings settings, KnownTables known) {
+record LateRules(LaneSettings settings, KnownTables known, boolean isOfTask) {
+  private static final int MAX_PASSED = 1 << 16;
+
+  /** The tables that have passed in a stream's run, on any lane of this process. */
+  private static final PerContext<Map<Passed, Boolean>> PASSED =
+      PerContext.of(() -> Collections.synchronizedMap(new LruMap<>(MAX_PASSED)));
+
+  private record Passed(String query, long run, String table) {}
+
   /** How often to look for the recorded types of a table that may just have been created. */
   private static final int LOOKS_FOR_RECORD = 5;
 
-  /**
-   * Whether a table may break a rule. Asks no server.
-   *
-   * @param facts what is known of the stream
-   */
-  boolean suspects(String name, @Nullable TableState state, Set<Fact> facts) {
-    return !objections(name, state, facts).isEmpty();
+  /** Whether a table may break a rule. If not, it has passed. Asks no server. */
+  boolean suspects(String name, @Nullable TableState state) {
+    boolean isSuspect = !objections(name, state).isEmpty();
+    if (!isSuspect) {
+      notePassed(name, state);
+    }
+    return isSuspect;
+  }
+
+  private void notePassed(String name, @Nullable TableState state) {
+    if (settings.streaming() && state != null && !TableLookups.driverSawTable(settings)) {
+      PASSED.in(EngineContext.shared()).put(passed(name), true);
+    }
+  }
+
+  private Passed passed(String name) {
+    return new Passed(settings.queryId(), settings.run(), Names.fold(name));
   }
 
   /** Throws the first rule that a table breaks. Takes a fresh lookup, and may ask the server. */
-  void checkTable(String name, @Nullable TableState state, Set<Fact> facts)
-      throws InterruptedException {
-    for (Objection objection : objections(name, state, facts)) {
+  void checkTable(String name, @Nullable TableState state) throws InterruptedException {
+    for (Objection objection : objections(name, state)) {
       AtomicBoolean isCleared = new AtomicBoolean();
       if (state.table() != null) { // without an answer, the rejection stands and names a way out
         known.inquire(state, stored -> isCleared.set(objection.clearance().isGiven(stored)));
@@ -64,15 +86,21 @@ record LateRules(LaneSettings settings, KnownTables known) {
         throw objection.error().get();
       }
     }
+    notePassed(name, state);
   }
 
-  private List<Objection> objections(String name, @Nullable TableState state, Set<Fact> ofStream) {
+  private List<Objection> objections(String name, @Nullable TableState state) {
     if (state == null || TableLookups.driverSawTable(settings)) {
       return List.of();
     } else if (state.table() == null) {
       return ofCreation(name).map(error -> Objection.of(() -> error)).stream().toList();
     }
-    Set<Fact> facts = new HashSet<>(ofStream);
+    Set<Fact> facts = EnumSet.noneOf(Fact.class);
+    if (!isOfTask || PASSED.in(EngineContext.shared()).get(passed(name)) != null) {
+      facts.addAll(List.of(Fact.HAS_PASSED, Fact.IS_RUNNING));
+    } else if (settings.guards().resumes()) {
+      facts.add(Fact.RESUMES);
+    }
     if (!settings.isStaged()) {
       facts.add(Fact.KEEPS_ROWS);
     }

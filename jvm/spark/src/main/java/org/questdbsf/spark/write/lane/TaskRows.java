@@ -209,7 +209,7 @@ public final class TaskRows {
     this.framesSentBefore = sender.counters().framesSent();
     this.unsentBefore = lane.unsentRows();
     this.firstReceipts = lane.tables().recordFirstReceipts();
-    lane.tables().beginTask(/* resumes= */ settings.microBatch(task.batch()) > 0);
+    lane.tables().beginTask();
     if (tableOrdinal < 0) {
       this.onlyBuffer = new TableBuffer(lane.tables().binding(settings.plan().table(), settings));
     } else {

@@ -19,6 +19,7 @@ import org.questdbsf.spark.options.SfOptions;
  * @param values null unless a restarted stream lacks columns that have values
  * @param keySources the folded names of the tables from which the rows have copied their {@link
  *     KafkaKeys}; empty if the driver has seen the target
+ * @param resumes whether the stream was past its first micro-batch when this run began
  * @param mayLoseTimes whether the rows may get the server's time, although nobody has asked for it
  * @param newTables how lanes create a table that the driver has not
  */
@@ -26,11 +27,12 @@ public record RowGuards(
     List<String> omitted,
     @Nullable Values values,
     Set<String> keySources,
+    boolean resumes,
     boolean mayLoseTimes,
     NewTables newTables)
     implements Serializable {
   public static final RowGuards NONE =
-      new RowGuards(List.of(), null, Set.of(), false, NewTables.PLAIN);
+      new RowGuards(List.of(), null, Set.of(), false, false, NewTables.PLAIN);
 
   /**
    * The time range of the stored values in omitted columns. The designated timestamp is always a
@@ -64,12 +66,12 @@ public record RowGuards(
   }
 
   public RowGuards withKeySources(Set<String> tables) {
-    return new RowGuards(omitted, values, tables, mayLoseTimes, newTables);
+    return new RowGuards(omitted, values, tables, resumes, mayLoseTimes, newTables);
   }
 
   /** The guards for a staging table, which has no stored values and is never created by a lane. */
   RowGuards forStaging() {
-    return new RowGuards(List.of(), null, Set.of(), mayLoseTimes, NewTables.PLAIN);
+    return new RowGuards(List.of(), null, Set.of(), resumes, mayLoseTimes, NewTables.PLAIN);
   }
 
   /** The error of rows whose Kafka keys were read from the table that they go to. */

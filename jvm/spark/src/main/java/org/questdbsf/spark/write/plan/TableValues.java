@@ -48,7 +48,9 @@ public record TableValues(SfOptions options, RowPlan plan, TableDescription tabl
     /** A stream has written before, perhaps when the table had fewer columns. */
     RESUMES,
     /** A running stream may have passed with this table, and a new column must not stop it. */
-    HAS_PASSED
+    HAS_PASSED,
+    /** Tasks have already sent rows in this run, so a column that becomes text only warns. */
+    IS_RUNNING
   }
 
   /** The objections to the write's first row, in the order in which they are reported. */
@@ -58,7 +60,7 @@ public record TableValues(SfOptions options, RowPlan plan, TableDescription tabl
         .rejection()
         .ifPresent(error -> all.add(Objection.of(() -> error)));
     List<TextColumn> texts = TextColumns.of(plan, table);
-    if (!texts.isEmpty()) {
+    if (!texts.isEmpty() && !facts.contains(Fact.IS_RUNNING)) {
       all.add(Objection.of(() -> TextColumns.rejection(texts, servers)));
     }
     if (facts.contains(Fact.KEEPS_ROWS)) {

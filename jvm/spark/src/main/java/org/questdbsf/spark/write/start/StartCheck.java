@@ -163,6 +163,7 @@ public final class StartCheck {
         omittedInStream,
         valuesAtRestart,
         Set.of(),
+        creation.resumes(),
         own.fallBackToServer(),
         isSeen ? NewTables.PLAIN : creation.forLanes(options));
   }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.admission.ValueRules;
@@ -131,7 +132,9 @@ public final class TimeChoice {
   }
 
   private List<TimeColumn> amongKeys(List<TimeColumn> all) {
-    List<String> keys = options.list(SfOption.DEDUP_KEYS);
+    List<String> keys =
+        options.list(
+            options.isSet(SfOption.DEDUP_KEYS) ? SfOption.DEDUP_KEYS : SfOption.UPDATE_KEYS);
     if (all.isEmpty() || !ValueRules.areOfUser(keys)) {
       return all;
     }
@@ -141,7 +144,7 @@ public final class TimeChoice {
             .toList();
     if (named.isEmpty()) {
       throw OptionRules.missing(
-              Cures.chooseTimeForKeys(options, all.stream().map(TimeColumn::name).toList()))
+              Cures.chooseTimeForKeys(options, keys, all.stream().map(TimeColumn::name).toList()))
           .with(Reason.SEVERAL_TIMESTAMPS);
     }
     return named;
@@ -191,7 +194,8 @@ public final class TimeChoice {
    * choice of that column must not depend on the data.
    */
   private boolean decidesRows() {
-    return options.isSet(SfOption.DEDUP_KEYS) || options.isSet(SfOption.TTL);
+    return Stream.of(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS, SfOption.TTL)
+        .anyMatch(options::isSet);
   }
 
   private boolean takesAnyValue() {
