@@ -158,7 +158,8 @@ def test_no_statement_is_shown_that_would_fail_or_mean_less(df, server, old_rows
 
 @pytest.mark.parametrize("key", ["primaryKey", "dedup_keys"])
 def test_keys_are_not_lost_on_an_unchecked_table(df, server, old_rows, key):
-    error = refusal(df.write.format("questdb-sf").save, url=server.addr, table="t", **{key: "id"})
+    save = df.write.format("questdb-sf").save
+    error = refusal(save, url=server.addr, table="t", timestamp="ts", **{key: "id"})
     assert "dedup_keys declares ts, id" in str(refusal(run_shown, error, df=df))
     server.assert_count("t", 2)
 

@@ -84,7 +84,8 @@ def _start(job, write):
 
 
 def _catalog(job):
-    _start(job, lambda writer: writer.toTable(f"many.{job.table}"))
+    allowed = {key: value for key, value in job.options.items() if key == "allow"}
+    _start(job, lambda writer: writer.toTable(f"many.{job.table}", **allowed))
 
 
 def _each_batch(job):
