@@ -144,7 +144,9 @@ def test_blank_input_warns(spark, server, table, options, warned):
     append(lines(" ", None), options)
     (blank,) = warned()
     assert "blank (1)" in blank
-    with pytest.raises(Exception, match=r"VALUE_INVALID.*blank, so the overwrite would remove 2 rows"):
+    with pytest.raises(
+        Exception, match=r"VALUE_INVALID.*blank, so the overwrite would remove 2 rows"
+    ):
         lines("").write.save(None, "questdb-sf", "overwrite", allow_truncate="on", **options)
     assert stored(server, table, "hour(ts)") == [[15], [15]]
 
