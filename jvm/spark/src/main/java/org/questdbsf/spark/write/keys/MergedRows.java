@@ -28,7 +28,7 @@ import org.questdbsf.staged.rows.Numbering;
 record MergedRows(LaneSettings settings, KeyHashes.Table table, boolean readsFiles) {
   /** Files can have equal times, and Spark splits a large one among tasks. */
   private static final String FILE_ORDER =
-      "format_string('%013d %s %013d', unix_millis(_metadata.file_modification_time),"
+      "format_string('%13s %s %13s', unix_millis(_metadata.file_modification_time),"
           + " _metadata.file_name, _metadata.file_block_start)";
 
   /** Takes the number of such keys, and whether only a sample was compared. */
