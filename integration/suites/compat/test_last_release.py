@@ -19,7 +19,6 @@ from tests.harness.server import REPOSITORY
 
 EXCEPTIONS: dict[str, str] = {
     "python.md: fails": 'Outside UTC, open a `Sender` with `ntz_zone="UTC"`',
-    "without_spark.py: fails": 'Outside UTC, open a `Sender` with `ntz_zone="UTC"`',
 }
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 
