@@ -17,9 +17,7 @@ from tests.compat.releases import LAST_RELEASE
 from tests.harness.pages import Reader
 from tests.harness.server import REPOSITORY
 
-EXCEPTIONS: dict[str, str] = {
-    "python.md: fails": 'Outside UTC, open a `Sender` with `ntz_zone="UTC"`',
-}
+EXCEPTIONS: dict[str, str] = {}
 """Each accepted difference, as a failed test names it, with words from its upgrade step in CHANGELOG.md.
 
 For example, ``"sink nanos: removed"`` or ``"json.md: table fares"``. ``"json.md: fails"`` accepts an error.
